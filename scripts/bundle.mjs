@@ -53,7 +53,7 @@ const requireHttp = {
 
 const { outputFiles: parts, metafile } = await build({
   entryPoints: {
-    process: 'dist/wizard/bin/process.js',
+    process: 'dist/wizard/ui/bin/process.js',
     // What `import 'quorate'` gives.
     index: 'dist/wizard/index.js',
   },
@@ -79,7 +79,7 @@ const { outputFiles: parts, metafile } = await build({
   },
 });
 
-const { code: main } = await transform(readFileSync('dist/wizard/bin/main.js', 'utf8'), {
+const { code: main } = await transform(readFileSync('dist/wizard/ui/bin/main.js', 'utf8'), {
   target: 'es2017',
   define: {
     packageVersion: JSON.stringify(version),
@@ -102,7 +102,7 @@ const externals = {
   contents: JSON.stringify([...new Set(imported.filter(isNeeded))].sort()),
 };
 
-const { manualPage } = await import('../dist/wizard/cli/manual-page.js');
+const { manualPage } = await import('../dist/wizard/ui/cli/manual-page.js');
 mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));
 

@@ -3,8 +3,8 @@
 import assert from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { defaultEtcdVersion } from '../wizard/engine/etcd-versions.js';
-import { readEtcd } from '../wizard/packaging/etcd.js';
+import { defaultEtcdVersion } from '../wizard/members/engine/etcd-versions.js';
+import { readEtcd } from '../wizard/members/packaging/etcd.js';
 
 const [, , folder] = process.argv;
 assert(folder !== undefined, 'name a folder');

@@ -3,7 +3,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Metafile } from 'esbuild';
-import { formatSbom, noticesName, npmComponent, type PackageManifest, sbomName } from '../wizard/packaging/sbom.js';
+import {
+  formatSbom,
+  noticesName,
+  npmComponent,
+  type PackageManifest,
+  sbomName,
+} from '../wizard/members/packaging/sbom.js';
 
 const readManifest = (folder: string): PackageManifest & { readonly author?: string | { readonly name: string } } =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));

@@ -12,7 +12,7 @@ import { checkAndStopAtEnd } from './support/local-cluster.js';
 import { main, quorate } from './support/quorate.js';
 import { until } from './support/wait.js';
 
-/** The prompts read keys from a pipe as they do from a terminal. test/wizard/interview/ uses real terminals. */
+/** The prompts read keys from a pipe as they do from a terminal. test/wizard/ui/interview/ uses real terminals. */
 const asTerminal = 'data:text/javascript,for(const s of[process.stdin,process.stdout,process.stderr])s.isTTY=true';
 
 type Reply = readonly [question: string, keys: string];

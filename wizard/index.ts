@@ -42,10 +42,10 @@ export {
   type TlsSecret,
   type Variables,
 } from '#templates';
-export { WizardError } from './errors/errors.js';
 export { createAuthority, openAuthority } from './library/authority.js';
 export { connect, deleteOperation, rangeOperation } from './library/client.js';
 export { openCluster } from './library/open.js';
 export { certificateUnits, memberUnit, staticPod, tlsSecret } from './library/templates.js';
 export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.js';
 export type { Change } from './operations/edits/change.js';
+export { WizardError } from './util/errors/errors.js';

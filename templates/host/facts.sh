@@ -1,4 +1,4 @@
-# Reports facts about the host, one on each line: KEY VALUE. wizard/runtime/hosts/facts.ts reads them.
+# Reports facts about the host, one on each line: KEY VALUE. wizard/members/runtime/hosts/facts.ts reads them.
 
 # Without %N, as in BusyBox, to the second.
 microseconds() {

@@ -1,4 +1,4 @@
-# The data on which a member of a new etcd cluster starts, with its users and roles. wizard/runtime/first-data.ts creates it.
+# The data on which a member of a new etcd cluster starts, with its users and roles. wizard/members/runtime/first-data.ts creates it.
 
 # Prints the response of the peer URL $2 to a GET of /members, with its headers. $1 is the folder with the peer certificate.
 # Fails if nothing responds there. The peer's own certificate is not verified: the response can only keep this host from using

@@ -105,7 +105,7 @@ check_address() {
 
 . ./requirements.sh
 
-# $1 is "release" or "tools". wizard/runtime/hosts/node-requirements.ts has the rule.
+# $1 is "release" or "tools". wizard/members/runtime/hosts/node-requirements.ts has the rule.
 reason_to_keep() { find_violations "$files/keep-$1" "$files/facts" | cut -f 2; }
 keeps() { [ -n "$(reason_to_keep "$1")" ]; }
 

@@ -1,4 +1,4 @@
-# Says whose member the host has, whatever its engine and run mode. wizard/runtime/hosts/installation.ts reads the output.
+# Says whose member the host has, whatever its engine and run mode. wizard/members/runtime/hosts/installation.ts reads the output.
 
 # The cluster, member, CA and generation of DIR that this host was deployed from. A host with copied files has none.
 record=$etc/deployment

@@ -1,4 +1,4 @@
-# Compares requirements with a host's report, like wizard/runtime/hosts/conditions.ts, which describes both formats.
+# Compares requirements with a host's report, like wizard/members/runtime/hosts/conditions.ts, which describes both formats.
 
 # Prints SEVERITY, WHAT and HINT, separated by tabs, for each requirement in the file $1 that the report $2 violates.
 find_violations() {

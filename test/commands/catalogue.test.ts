@@ -1,6 +1,6 @@
 import test from 'ava';
-import { commands } from '../../wizard/cli/catalogue/catalogue.js';
-import type { ParsedCommand } from '../../wizard/cli/command.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
+import type { ParsedCommand } from '../../wizard/ui/cli/command.js';
 import { commandOf } from './columns.js';
 import { accessRows, clusterRows, hostRows, withoutRow } from './rows.js';
 

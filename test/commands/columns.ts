@@ -2,8 +2,8 @@
 
 import { readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { commands } from '../../wizard/cli/catalogue/catalogue.js';
-import type { ParsedCommand } from '../../wizard/cli/command.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
+import type { ParsedCommand } from '../../wizard/ui/cli/command.js';
 import { digests, readTree } from '../lifecycle/processes.js';
 import { freePort } from '../support/ports.js';
 import type { Ended } from '../support/quorate.js';

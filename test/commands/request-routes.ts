@@ -1,11 +1,11 @@
 // The ways in which an administrator enters a request for access.
 
 import { writeFileSync } from 'node:fs';
-import type { Dialogue } from '../../wizard/cli/prompts/dialogue.js';
-import type { Answers } from '../../wizard/cli/prompts/question.js';
-import { additionDialogue, invitationDialogue } from '../../wizard/cli/prompts/user-dialogues.js';
 import { openCluster } from '../../wizard/index.js';
 import type { Plan } from '../../wizard/plan/plan.js';
+import type { Dialogue } from '../../wizard/ui/cli/prompts/dialogue.js';
+import type { Answers } from '../../wizard/ui/cli/prompts/question.js';
+import { additionDialogue, invitationDialogue } from '../../wizard/ui/cli/prompts/user-dialogues.js';
 import { laterPrefix, type Permission, type Request } from './requests-model.js';
 
 export interface Desk {

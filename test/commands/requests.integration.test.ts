@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
 import type { EtcdClient } from '#cluster';
-import { accessOf } from '../../wizard/interview/questions/user-groups.js';
+import { accessOf } from '../../wizard/ui/interview/questions/user-groups.js';
 import { plannedCluster, rootClient } from '../support/local-cluster.js';
 import { freePorts } from '../support/ports.js';
 import { sized } from '../support/size.js';

@@ -3,8 +3,8 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { stopAllMembers } from '../../wizard/members/runtime/local/member-process.js';
 import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
-import { stopAllMembers } from '../../wizard/runtime/local/member-process.js';
 import { HandMadeCluster } from '../lifecycle/adopted/hand-made.js';
 import type { Setup } from '../lifecycle/adopted/setup.js';
 import { programOf, withCommandHost } from '../servers/quorate.js';

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import test from 'ava';
 import { parseAllDocuments } from 'yaml';
+import { runtimeFor } from '../../wizard/members/runtime/runtimes.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
-import { runtimeFor } from '../../wizard/runtime/runtimes.js';
 import { Cluster } from './cluster.js';
 import { initialStatefulSet, statefulSetRows } from './rows/statefulset.js';
 

@@ -3,7 +3,7 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { stopMembers } from '../../wizard/runtime/local/member-process.js';
+import { stopMembers } from '../../wizard/members/runtime/local/member-process.js';
 import { testEngine } from '../support/engines.js';
 import { temporaryFolder } from '../support/folders.js';
 import type { TestCluster } from '../support/local-cluster.js';

@@ -1,5 +1,5 @@
 // Reads what a command's output tells the administrator to do.
-import { commands } from '../../wizard/cli/catalogue/catalogue.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
 import { memberNames, userNames } from './model.js';
 
 const names = (pattern: RegExp, output: string): string[] =>

@@ -46,10 +46,10 @@ test('a build keeps the files of the last one while a program runs from them', a
   const folder = await copyProject(t);
   const bin = join(folder, 'dist/bundle/main.js');
   const { outputs }: Metafile = JSON.parse(readFileSync(join(top, 'dist/metafile.json'), 'utf8'));
-  const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'dist/wizard/cli/commands/status.js';
+  const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'dist/wizard/ui/cli/commands/status.js';
   const loadedLater = join(folder, Object.keys(outputs).find(isStatus) ?? 'missing');
   const build = () => execute(process.execPath, ['scripts/build.mjs'], { cwd: folder });
-  const status = join(folder, 'wizard/cli/commands/status.ts');
+  const status = join(folder, 'wizard/ui/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
 
   // It waits for its answers.

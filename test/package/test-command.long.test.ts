@@ -14,7 +14,7 @@ test('npm test runs files on the current source, and resumes with those that hav
     await cp(path, join(clone, path), { recursive: true, filter: (each) => each !== 'dist/test' });
   await symlink(resolve('node_modules'), join(clone, 'node_modules'));
   await writeFile(join(clone, 'test/durations.json'), '{}');
-  const source = join(clone, 'wizard/cli/wrap.ts');
+  const source = join(clone, 'wizard/ui/cli/wrap.ts');
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
   const npmTest = (...args: string[]) =>
     execute('npm', ['test', '--', ...args], { cwd: clone }).then(
@@ -22,7 +22,7 @@ test('npm test runs files on the current source, and resumes with those that hav
       ({ code, stdout, stderr }) => ({ code, printed: `${stdout}${stderr}` }),
     );
 
-  const files = ['test/wizard/cli/wrap.integration.test.ts', 'test/cluster/driver/turns.test.ts'];
+  const files = ['test/wizard/ui/cli/wrap.integration.test.ts', 'test/cluster/driver/turns.test.ts'];
   const broken = await npmTest(...files);
   t.is(broken.code, 1, broken.printed);
   t.regex(
@@ -30,9 +30,9 @@ test('npm test runs files on the current source, and resumes with those that hav
     /\d+ tests failed.*failed: npm test -- test\/wizard\/cli\/wrap.*\n\d+ passed, [1-9]\d* failed\n/s,
   );
 
-  const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/cli/wrap.integration.test.js'))).mtimeMs;
+  const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/ui/cli/wrap.integration.test.js'))).mtimeMs;
   const before = await compiledAt();
-  await cp('wizard/cli/wrap.ts', source, { preserveTimestamps: true });
+  await cp('wizard/ui/cli/wrap.ts', source, { preserveTimestamps: true });
   await rm(join(clone, 'dist/wizard/index.js'));
   const restored = await npmTest(...files, '--resume');
   t.is(restored.code, 0, restored.printed);
@@ -41,7 +41,7 @@ test('npm test runs files on the current source, and resumes with those that hav
 
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
   const options = { cwd: clone, env: { ...process.env, QUORATE_BUILT: undefined } };
-  const direct = await execute('npx', ['ava', 'test/wizard/cli/wrap.integration.test.ts'], options).catch(
+  const direct = await execute('npx', ['ava', 'test/wizard/ui/cli/wrap.integration.test.ts'], options).catch(
     (error) => error,
   );
   t.regex(direct.stdout, /\d+ tests failed/);
@@ -54,7 +54,7 @@ test('npm test runs files on the current source, and resumes with those that hav
   t.is(await bundledAt(), bundled, 'a changed test needs no new bundle');
   t.is((await npmTest('--part=3/2')).code, 2);
 
-  const missing = await npmTest('test/wizard/cli/warp.test.ts');
+  const missing = await npmTest('test/wizard/ui/cli/warp.test.ts');
   t.is(missing.code, 2);
   t.regex(missing.printed, /there is no test file test\/wizard\/cli\/warp\.test\.ts/);
 });

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defaultNodeVersion } from '../../wizard/packaging/node-versions.js';
+import { defaultNodeVersion } from '../../wizard/members/packaging/node-versions.js';
 import { temporaryFolder } from '../support/folders.js';
 import '../support/restore-environment.js';
-import { oldNodeVersion, versionImitation, writeNodeMirror } from '../wizard/packaging/node-mirror.js';
+import { oldNodeVersion, versionImitation, writeNodeMirror } from '../wizard/members/packaging/node-mirror.js';
 import { adminIn, programOf } from './quorate.js';
 import { bootServers, onServers } from './servers.js';
 import { copyInstaller, stateOf } from './site.js';

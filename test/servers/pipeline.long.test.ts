@@ -8,7 +8,7 @@ import type { ExecutionContext } from 'ava';
 import { binaryOf, withVersions } from '../support/etcd-releases.js';
 import { temporaryFolder } from '../support/folders.js';
 import '../support/restore-environment.js';
-import { writeEtcdMirror } from '../wizard/packaging/etcd-mirror.js';
+import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.js';
 import { createAgeKey, createRepository, revokeAndCommit } from './pipeline.js';
 import { withCommandHost } from './quorate.js';
 import { bootServers, onServersWith, type Servers } from './servers.js';

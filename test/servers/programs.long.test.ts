@@ -9,7 +9,7 @@ import { endsBroken } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';
 import '../support/restore-environment.js';
-import { writeNodeMirror } from '../wizard/packaging/node-mirror.js';
+import { writeNodeMirror } from '../wizard/members/packaging/node-mirror.js';
 import { startKubelets } from './node.js';
 import { type Admin, type AdminMachine, adminAt, adminIn, programOf } from './quorate.js';
 import { bootServers, onServers, onServersWith } from './servers.js';

@@ -1,8 +1,8 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { releaseInstallPath, writeReleaseFile } from '../../wizard/packaging/archive.js';
-import { ownPlatform } from '../../wizard/packaging/own-platform.js';
+import { releaseInstallPath, writeReleaseFile } from '../../wizard/members/packaging/archive.js';
+import { ownPlatform } from '../../wizard/members/packaging/own-platform.js';
 import { version } from '../../wizard/version.js';
 import { temporaryFolder } from '../support/folders.js';
 import { execute } from '../support/programs.js';

@@ -1,9 +1,9 @@
 import type { ExecutionContext } from 'ava';
-import { defaultEtcdVersion } from '../../wizard/engine/etcd-versions.js';
+import { defaultEtcdVersion } from '../../wizard/members/engine/etcd-versions.js';
 import type { EngineName } from '../../wizard/plan/plan.js';
 import { temporaryFolder } from '../support/folders.js';
 import { choose } from '../support/tmux.js';
-import { writeEtcdMirror } from '../wizard/packaging/etcd-mirror.js';
+import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.js';
 import { bootServers } from './servers.js';
 import {
   giveKey,

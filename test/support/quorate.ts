@@ -4,10 +4,10 @@ import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { quoteShell } from '#templates';
-import { runCli } from '../../wizard/bin/program.js';
-import { reportError } from '../../wizard/cli/report.js';
-import { Terminal } from '../../wizard/cli/terminal.js';
-import { isRefusal } from '../../wizard/errors/work.js';
+import { runCli } from '../../wizard/ui/bin/program.js';
+import { reportError } from '../../wizard/ui/cli/report.js';
+import { Terminal } from '../../wizard/ui/cli/terminal.js';
+import { isRefusal } from '../../wizard/util/errors/work.js';
 import { type Failure, watchDir } from './refusals.js';
 
 /** The bin. */

@@ -5,11 +5,11 @@ import { parseEnv } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
 import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
-import { WizardError } from '../../wizard/errors/errors.js';
+import { commonLayout } from '../../wizard/members/runtime/host-layout.js';
 import { parsePlan } from '../../wizard/plan/parse.js';
 import type { Plan } from '../../wizard/plan/plan.js';
 import { engineNames } from '../../wizard/plan/values.js';
-import { commonLayout } from '../../wizard/runtime/host-layout.js';
+import { WizardError } from '../../wizard/util/errors/errors.js';
 import { samplePlan } from '../support/plans.js';
 
 const installations = [

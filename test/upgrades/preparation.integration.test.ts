@@ -3,10 +3,10 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasV2Keys, readReplayedV2Requests } from '../../cluster/snapshots.js';
-import { withRootClient } from '../../wizard/client/client.js';
-import { saveRaftSnapshots } from '../../wizard/client/raft-snapshots.js';
 import { silentReporter } from '../../wizard/dir/session.js';
-import { installedEtcdVersion } from '../../wizard/engine/etcd.js';
+import { withRootClient } from '../../wizard/members/client/client.js';
+import { saveRaftSnapshots } from '../../wizard/members/client/raft-snapshots.js';
+import { installedEtcdVersion } from '../../wizard/members/engine/etcd.js';
 import { parsePlanText } from '../../wizard/plan/parse.js';
 import { Cluster } from '../edits/cluster.js';
 import { set } from '../edits/edit.js';

@@ -1,5 +1,5 @@
 import type { EtcdClient } from '#cluster';
-import type { Workspace } from '../workspace.js';
+import type { Workspace } from '../members/workspace.js';
 import { bootstrapUsersAndRoles } from './bootstrap.js';
 import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
 

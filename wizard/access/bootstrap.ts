@@ -1,7 +1,7 @@
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
-import { resumeHint, WizardError } from '../errors/errors.js';
-import type { Workspace } from '../workspace.js';
+import type { Workspace } from '../members/workspace.js';
+import { resumeHint, WizardError } from '../util/errors/errors.js';
 import { type AccessFacts, planFacts } from './desired/facts.js';
 import { roleRemovalEvents } from './desired/roles.js';
 import { openWritingSite } from './dir-writer.js';

@@ -2,7 +2,7 @@
 // was in effect before and after a command. `preview.ts` lists the result by user and role, and `difference.ts` by
 // what each user can do. The functions are pure.
 
-import { type EffectivePermissions, noPermissions, subtractPermissions } from '../client/permissions.js';
+import { type EffectivePermissions, noPermissions, subtractPermissions } from '../members/client/permissions.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { parseExpiry, toPlanExpiry } from '../plan/until.js';
 import type { DesiredAccess } from './desired/desired.js';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { kitFiles } from '../dir/layout.js';
 import { generatePassword, readPassword } from '../dir/passwords.js';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { pluralize } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.js';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { intervalOf, withTimeout } from '#cluster';
-import { readAdminTls } from '../client/client.js';
-import { fetchPage } from '../client/pages.js';
+import { readAdminTls } from '../members/client/client.js';
+import { fetchPage } from '../members/client/pages.js';
 import { clientUrl, type Plan } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { parseJson } from '../util/input.js';

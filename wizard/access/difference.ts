@@ -1,13 +1,13 @@
 // Lists a comparison of access by what each user can do, and words the result for the reports of commands.
 
+import type { Reporter } from '../dir/session.js';
 import {
   type EffectivePermissions,
   intersectPermissions,
   noPermissions,
   subtractPermissions,
   unionPermissions,
-} from '../client/permissions.js';
-import type { Reporter } from '../dir/session.js';
+} from '../members/client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../util/format.js';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { mergePermissionsByRange } from '../client/permissions.js';
 import { StateSection } from '../dir/state.js';
+import { mergePermissionsByRange } from '../members/client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { accessTypes } from '../plan/values.js';
 import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';

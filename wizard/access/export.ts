@@ -1,8 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { Document, isMap, type YAMLMap, type YAMLSeq } from 'yaml';
 import { keyFromLatin1, keyToLatin1 } from '#cluster';
-import type { Permission } from '../client/permissions.js';
-import type { PlanFinding } from '../errors/finding.js';
+import type { Permission } from '../members/client/permissions.js';
 import { accessChecks } from '../plan/access-checks.js';
 import { checkDuplicateNames } from '../plan/member-checks.js';
 import { parsePlanSource } from '../plan/parse.js';
@@ -13,6 +12,7 @@ import { stringifyYaml } from '../plan/print.js';
 import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
 import { readPlanSource, validateSource } from '../plan/source.js';
 import { toPlanExpiry } from '../plan/until.js';
+import type { PlanFinding } from '../util/errors/finding.js';
 import { formatKey } from './format-keys.js';
 import { groupByUser } from './history/grants.js';
 import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';

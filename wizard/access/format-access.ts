@@ -1,6 +1,6 @@
 // Describes what a plan gives its users, briefly enough for a summary or a table.
 
-import { fromPlanPermission, toEffectivePermissions } from '../client/permissions.js';
+import { fromPlanPermission, toEffectivePermissions } from '../members/client/permissions.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { formatEndDate, grantExpiry } from '../plan/until.js';

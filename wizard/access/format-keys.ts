@@ -7,7 +7,7 @@ import {
   keyToLatin1,
   subtractIntervals,
 } from '#cluster';
-import { type EffectivePermissions, everyKey } from '../client/permissions.js';
+import { type EffectivePermissions, everyKey } from '../members/client/permissions.js';
 import { prefixEnd } from '../plan/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 

@@ -1,5 +1,5 @@
 import { ClusterError, type EtcdClient, parseEndDateRole } from '#cluster';
-import { fromStoredPermission, type Permission } from '../client/permissions.js';
+import { fromStoredPermission, type Permission } from '../members/client/permissions.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { listPortalUserNames } from './records/people.js';
 import type { UsersAndRoles } from './users-and-roles.js';

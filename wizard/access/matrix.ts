@@ -1,5 +1,5 @@
 import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
-import { type EffectivePermissions, toEffectivePermissions } from '../client/permissions.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../members/client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatExactEndDate } from '../plan/until.js';
 import { formatKeyInterval } from './format-keys.js';

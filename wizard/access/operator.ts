@@ -3,7 +3,7 @@
 
 import { usesAdoptedFiles } from '../dir/admin-files.js';
 import { adoptedLogin } from '../dir/admin-login.js';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 
 /** Returns the user whose password a cluster was adopted with, as long as DIR has no certificate for root. */
 export const operatorOfDir = async (dir: string): Promise<string | undefined> =>

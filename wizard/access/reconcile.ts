@@ -1,11 +1,11 @@
 // Changes users, roles and permissions in the store to match the caller's target state.
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient, hasServerResponded } from '#cluster';
-import { toStoredPermission } from '../client/permissions.js';
-import { resumeHint, WizardError } from '../errors/errors.js';
-import { resumeAfterFailureHint } from '../errors/store-hints.js';
-import { beginWork } from '../errors/work.js';
+import { toStoredPermission } from '../members/client/permissions.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { resumeHint, WizardError } from '../util/errors/errors.js';
+import { resumeAfterFailureHint } from '../util/errors/store-hints.js';
+import { beginWork } from '../util/errors/work.js';
 import type { AccessPhase, AccessStep } from './steps.js';
 import { flattenPhases, planUserSteps } from './steps.js';
 

@@ -1,7 +1,7 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
-import { WizardError } from '../errors/errors.js';
 import { type EndDateFormat, formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
+import { WizardError } from '../util/errors/errors.js';
 import { quoteIfNeeded } from '../util/format.js';
 import type { AccessFacts } from './desired/facts.js';
 import { type RoleReport, reportAccess } from './desired/report.js';

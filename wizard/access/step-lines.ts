@@ -3,7 +3,7 @@ import {
   type Permission,
   subtractPermissions,
   toEffectivePermissions,
-} from '../client/permissions.js';
+} from '../members/client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { formatPermissions } from './format-keys.js';
 import type { AccessStep } from './steps.js';

@@ -8,7 +8,7 @@ import {
   toEffectivePermissions,
   unionPermissions,
   widened,
-} from '../client/permissions.js';
+} from '../members/client/permissions.js';
 import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
 import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 

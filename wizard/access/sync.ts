@@ -2,7 +2,7 @@
 // the portal and upkeep differ only in their `AccessSite`, and in the part of `desiredAccess` that they select.
 
 import type { EtcdClient } from '#cluster';
-import type { Permission } from '../client/permissions.js';
+import type { Permission } from '../members/client/permissions.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { orderDateSteps } from './date-steps.js';

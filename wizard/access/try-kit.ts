@@ -5,7 +5,12 @@ import {
   type EtcdClient,
   subtractIntervals,
 } from '#cluster';
-import { type EffectivePermissions, everyKey, readFirstKey, readRolePermissions } from '../client/permissions.js';
+import {
+  type EffectivePermissions,
+  everyKey,
+  readFirstKey,
+  readRolePermissions,
+} from '../members/client/permissions.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { formatKeyInterval, formatPermissions } from './format-keys.js';
 

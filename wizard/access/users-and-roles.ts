@@ -7,7 +7,7 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../client/permissions.js';
+} from '../members/client/permissions.js';
 import { type Plan, rootUserAndRole } from '../plan/plan.js';
 import { activeRoles } from '../plan/until.js';
 

@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, pathExists, readCertificates } from '#pki';
-import { connectAs, readAdminTls } from '../client/client.js';
 import { withDirLedger } from '../dir/authority.js';
 import { kitFiles, pkiFolder } from '../dir/layout.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
+import { connectAs, readAdminTls } from '../members/client/client.js';
+import type { Workspace } from '../members/workspace.js';
 import { type Member, rootUserAndRole, type User } from '../plan/plan.js';
-import { noCertificate, tryAs } from '../probes/admission.js';
-import { isDenial, probeTimeoutMs } from '../probes/members.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { Workspace } from '../workspace.js';
 import type { AccessFacts } from './desired/facts.js';
 import { observeAccess } from './dir-site.js';
 import { formatPermissions } from './format-keys.js';
 import { type AccessPreview, formatRole, previewAccess } from './preview.js';
+import { noCertificate, tryAs } from './probes/admission.js';
+import { isDenial, probeTimeoutMs } from './probes/members.js';
 import { testDeniedRead } from './try-kit.js';
 import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
 

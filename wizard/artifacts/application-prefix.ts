@@ -6,12 +6,12 @@ import {
   type EffectivePermissions,
   fromPlanPermission,
   toEffectivePermissions,
-} from '../client/permissions.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
+} from '../members/client/permissions.js';
 import { type ApplicationName, type ApplicationUser, applications } from '../plan/applications.js';
 import type { PlanPermission } from '../plan/permissions.js';
 import { type Role, rootUserAndRole, type User } from '../plan/plan.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 
 export interface KeyLayout {
   readonly access: 'read' | 'readwrite';

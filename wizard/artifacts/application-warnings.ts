@@ -3,9 +3,9 @@
 import { quoteShellIfNeeded } from '#templates';
 import { kitFolder } from '../dir/layout.js';
 import type { Session } from '../dir/session.js';
-import { renderHint } from '../errors/hints.js';
 import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
 import type { Plan } from '../plan/plan.js';
+import { renderHint } from '../util/errors/hints.js';
 import { readKitPrefix } from './application-kit.js';
 import { accessVerb, effectOf, type KeyLayout, keyLayouts, permissionsOf, usablePart } from './application-prefix.js';
 import type { ApplyStep } from './apply.js';

@@ -1,6 +1,6 @@
 import { updateKubeadmFiles } from '../dir/control-plane.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
 import type { Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { updateApplicationKits } from './application-kit.js';
 
 /**

@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
 import { parseSubtree, type Subtree } from '#pki';
 import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
 import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { privateFolderMode, publicFolderMode } from './artifact.js';
 import type { AuthorityArtifact } from './kinds/authority.js';
 import { type Artifact, phaseOf } from './kinds.js';

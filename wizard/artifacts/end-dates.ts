@@ -8,10 +8,10 @@ import { readRecord } from '../dir/applied-plan.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { pkiFolder } from '../dir/layout.js';
 import { readAppliedPlan } from '../dir/plan-store.js';
-import { WizardError } from '../errors/errors.js';
-import type { NextStep } from '../errors/hints.js';
 import { enforcerOf, roleEnds } from '../plan/enforcer.js';
 import type { Plan, User } from '../plan/plan.js';
+import { WizardError } from '../util/errors/errors.js';
+import type { NextStep } from '../util/errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
 import { importCaHint, needsCaImport } from './missing-ca.js';
 

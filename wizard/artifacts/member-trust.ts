@@ -12,9 +12,9 @@ import {
 import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
 import { outgoingCaFolders } from '../dir/rotation-stage.js';
 import { anchorOf, isKept, listedCas, listedMarker, type MemberTrust } from '../dir/trusted-cas.js';
-import { enginesByName } from '../engine/engines.js';
-import { command } from '../errors/hints.js';
+import { enginesByName } from '../members/engine/engines.js';
 import type { EngineName } from '../plan/plan.js';
+import { command } from '../util/errors/hints.js';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs.
 // etcd reads one list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { isAdopted } from '../dir/adoption.js';
 import { oldPkiFolder, pkiFolder } from '../dir/layout.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
+import type { Workspace } from '../members/workspace.js';
 import type { Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
-import type { Workspace } from '../workspace.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 
 /** Whether DIR has no CA, and may not create one. Commands that issue no certificates still work. */
 export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { isFolder } from '#pki';
 import { kitFolder } from '../dir/layout.js';
+import type { Workspace } from '../members/workspace.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import type { Workspace } from '../workspace.js';
 import { type ApplyStep, applyArtifacts } from './apply.js';
 import { findUnissuedKits } from './withheld-kits.js';
 

@@ -4,20 +4,20 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { pathExists } from '#pki';
-import { isUnavailable, withRootClient } from '../client/client.js';
-import { responseTimeoutMs } from '../client/health.js';
 import { hasAdminFiles } from '../dir/admin-files.js';
 import { expectsAuth, startsWithAuth } from '../dir/auth-state.js';
 import { isRunRecorded } from '../dir/has-run.js';
 import { kitFiles, kitFolder } from '../dir/layout.js';
-import { WizardError } from '../errors/errors.js';
-import type { NextStep } from '../errors/hints.js';
+import { isUnavailable, withRootClient } from '../members/client/client.js';
+import { responseTimeoutMs } from '../members/client/health.js';
+import type { Workspace } from '../members/workspace.js';
 import { certificateLimit } from '../plan/enforcer.js';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
 import { grantExpiry } from '../plan/until.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { WizardError } from '../util/errors/errors.js';
+import type { NextStep } from '../util/errors/hints.js';
 import { formatNames } from '../util/format.js';
-import type { Workspace } from '../workspace.js';
 import type { Artifact } from './kinds.js';
 
 /** Whether the user would have more access without auth. The role root limits only by an end date that the store keeps. */

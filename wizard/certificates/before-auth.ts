@@ -1,8 +1,8 @@
 import { profileName, resolveProfile } from '#pki';
 import { askWhetherAuthIsOn, authDisabledError, isLimited } from '../artifacts/withheld-kits.js';
 import { expectsAuth } from '../dir/auth-state.js';
+import type { Workspace } from '../members/workspace.js';
 import { usersOf } from '../plan/plan.js';
-import type { Workspace } from '../workspace.js';
 import type { AdHocIssueRequest } from './issue-one.js';
 import { kubeadmProfiles } from './kubeadm-profiles.js';
 

@@ -23,18 +23,18 @@ import {
 import { desiredArtifacts } from '../artifacts/desired.js';
 import { kitCredentials } from '../artifacts/kit.js';
 import { implicitAltNames } from '../artifacts/members.js';
-import { tlsHandshake } from '../client/handshake.js';
 import { isAdopted } from '../dir/adoption.js';
 import { withDirLedger } from '../dir/authority.js';
 import { readKnownChains } from '../dir/authority-history.js';
 import { pkiFolder } from '../dir/layout.js';
-import { engineFor } from '../engine/engines.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
+import { tlsHandshake } from '../members/client/handshake.js';
+import { engineFor } from '../members/engine/engines.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
 import { invitedUsersOf, kitUsersOf, type Plan } from '../plan/plan.js';
 import { defaultPki } from '../plan/values.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { pluralize } from '../util/format.js';
 
 /** Returns the plan with `pki.peerDomain` if the CA forbids the default name of peers; otherwise the same object. */

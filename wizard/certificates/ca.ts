@@ -32,11 +32,11 @@ import { withLock } from '../dir/lock.js';
 import { editPlan } from '../dir/plan-write.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
 import type { Session } from '../dir/session.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
 import { withPeerDomain } from '../plan/edit-text.js';
 import type { Plan } from '../plan/plan.js';
 import { maxCommonNameLength } from '../plan/rules.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import {
   findLiveConflicts,
   findPlanConflicts,

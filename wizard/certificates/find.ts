@@ -7,9 +7,9 @@ import {
   parseSerial,
   stateOf,
 } from '#pki';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
 import { certificateOwner, gatewayQuery } from '../plan/gateway-certificate.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 
 /**
  * The matching entries of all ledgers, in order. Certificates of the portal may be in several, and are returned once.

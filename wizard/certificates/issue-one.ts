@@ -11,10 +11,10 @@ import {
   pathExists,
   writeNewCertificate,
 } from '#pki';
-import type { Finding } from '../errors/finding.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
+import type { Finding } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 
 /** A certificate to issue. */

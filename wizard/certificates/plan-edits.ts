@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { authorityState, canSignAuthorities, certificatesOf, permitsName, requireValidAuthority } from '#pki';
 import { pkiFolder } from '../dir/layout.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { findPlanConflicts } from './ca-checks.js';
 
 /**

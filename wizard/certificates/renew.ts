@@ -22,11 +22,11 @@ import { requireRevocationRecords } from '../dir/compromised-keys.js';
 import { issuedFolder, membersFolder } from '../dir/layout.js';
 import { takeLock } from '../dir/lock.js';
 import type { Session } from '../dir/session.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
-import { beginWork } from '../errors/work.js';
-import { requirePeerNameKept } from '../runtime/peer-domain.js';
+import { requirePeerNameKept } from '../members/runtime/peer-domain.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
+import { beginWork } from '../util/errors/work.js';
 import type { ManagedCertificate } from './managed.js';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {

@@ -17,12 +17,12 @@ import { type AuthorityContext, openDirAuthority } from '../dir/authority.js';
 import { readCompromisedKeys } from '../dir/compromised-keys.js';
 import { withLock } from '../dir/lock.js';
 import { finishCaSwap, listCaFolders } from '../dir/rotation-stage.js';
-import { WizardError } from '../errors/errors.js';
-import type { Finding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
-import { beginWork } from '../errors/work.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
 import type { Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { WizardError } from '../util/errors/errors.js';
+import type { Finding } from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
+import { beginWork } from '../util/errors/work.js';
 import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
 
 /** A member's copy of the revocation list. */

@@ -9,11 +9,11 @@ import {
   resolveProfile,
 } from '#pki';
 import { implicitAltNames, memberAltNames } from '../artifacts/members.js';
-import type { Finding } from '../errors/finding.js';
-import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../errors/usage.js';
 import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
 import { findProfile, profileNames } from '../plan/profiles.js';
 import { isLongLivedProfile, type PlannedValidity, untilCaExpires } from '../plan/validity.js';
+import type { Finding } from '../util/errors/finding.js';
+import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../util/errors/usage.js';
 import type { AdHocIssueRequest } from './issue-one.js';
 import { type CertificateHolder, checkHolderName } from './issue-one.js';
 import { parseAltNames, toSafeFileName } from './typed-names.js';

@@ -3,7 +3,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type Certificate, haveSameKey, parseCertificates, pathExists, readCertificates } from '#pki';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { quoteValue } from '../util/format.js';
 import { adminFiles, adoptedFiles } from './admin-files.js';
 import { isAdopted, recordAdoptedUsers } from './adoption.js';

@@ -10,7 +10,7 @@ import {
   pathExists,
   readCertificates,
 } from '#pki';
-import type { SkippedCheck } from '../errors/skipped.js';
+import type { SkippedCheck } from '../util/errors/skipped.js';
 import { requireRevocationRecords } from './compromised-keys.js';
 import { pkiFolder } from './layout.js';
 import { listCaFolders } from './rotation-stage.js';

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { authorityFiles, openLedger, PkiError, pathExists, readRevocationList } from '#pki';
-import { command } from '../errors/hints.js';
+import { command } from '../util/errors/hints.js';
 import { knownCaFolders, trustedCaFolders } from './rotation-stage.js';
 
 const hasLedger = (dir: string, folder: string): Promise<boolean> =>

@@ -3,8 +3,8 @@ import { lstat } from 'node:fs/promises';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { listFolder, modeOf, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import { command } from '../errors/hints.js';
 import type { Plan } from '../plan/plan.js';
+import { command } from '../util/errors/hints.js';
 import * as layout from './layout.js';
 
 // Keeps the keys of DIR out of git.

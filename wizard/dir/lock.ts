@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { parseJson } from '../util/input.js';
 import { runFolder } from './layout.js';
 import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.js';

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { pathExists, readTextIfPresent } from '#pki';
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 
 // Passwords are stored in clear only in the client kit.
 

@@ -4,7 +4,7 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listFolder, pathExists, privateMode, readTextIfPresent, removeIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { memberFiles, memberFolder, runFolder } from './layout.js';
 import { rethrowWithOwnerHint } from './ownership.js';
 import {

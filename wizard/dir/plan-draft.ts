@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import { PkiError, readText } from '#pki';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
 import { isMapping } from '../plan/differences.js';
 import { type Merged, mergeEdits } from '../plan/merge.js';
 import type { Plan } from '../plan/plan.js';
 import { revisionOf, withRevision } from '../plan/revision.js';
 import { withValue } from '../plan/yaml-edit.js';
 import { readYamlValue } from '../plan/yaml-text.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { type PlanRecord, readRecord } from './applied-plan.js';
 import { planFile } from './layout.js';
 import { parseDirPlan, parseOwnPlan, readPlanFile } from './plan-store.js';

@@ -1,10 +1,10 @@
 // Updates the record as the pending edits take effect.
 
-import { WizardError } from '../errors/errors.js';
 import { describeEdits } from '../plan/differences.js';
 import { revisionOf } from '../plan/revision.js';
 import type { FieldPath } from '../plan/selected-fields.js';
 import { withFieldsFrom } from '../plan/selected-fields.js';
+import { WizardError } from '../util/errors/errors.js';
 import { readRecord, writeRecord } from './applied-plan.js';
 import { withLock } from './lock.js';
 import { parseDirPlan } from './plan-store.js';

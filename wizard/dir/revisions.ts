@@ -4,8 +4,8 @@
 
 import * as z from 'zod';
 import { currentUsername } from '#pki';
-import { WizardError } from '../errors/errors.js';
 import { revisionOf } from '../plan/revision.js';
+import { WizardError } from '../util/errors/errors.js';
 import { escapeInvisible, formatTimestamp } from '../util/format.js';
 import type { PlanRecord } from './applied-plan.js';
 import { copyRecordCommand } from './applied-plan.js';

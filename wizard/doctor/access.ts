@@ -5,11 +5,11 @@ import type { AccessFacts } from '../access/desired/facts.js';
 import { reportAccess } from '../access/desired/report.js';
 import { previewAccess } from '../access/preview.js';
 import type { UsersAndRoles } from '../access/users-and-roles.js';
-import { missingApiServerUserHint } from '../client/client.js';
-import { command, renderHint } from '../errors/hints.js';
+import { missingApiServerUserHint } from '../members/client/client.js';
 import { certificateLimit } from '../plan/enforcer.js';
 import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
 import { userNameRule } from '../plan/rules.js';
+import { command, renderHint } from '../util/errors/hints.js';
 import { formatTimestamp, quoteIfNeeded } from '../util/format.js';
 import {
   applyLive,

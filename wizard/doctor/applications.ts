@@ -4,9 +4,9 @@ import { effectiveUserPermissions, type UsersAndRoles } from '../access/users-an
 import { readKitPrefix } from '../artifacts/application-kit.js';
 import { keyLayouts, usablePart } from '../artifacts/application-prefix.js';
 import { describePrefixNeed } from '../artifacts/application-warnings.js';
+import type { Workspace } from '../members/workspace.js';
 import { applicationUsersOf } from '../plan/applications.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
 
 export async function unusablePrefixFindings(store: UsersAndRoles, { plan, dir }: Workspace): Promise<DoctorFinding[]> {

@@ -1,7 +1,7 @@
 // What the members' responses say about the cluster, for `status` and `doctor`. Pure.
 
-import { alarmTexts } from '../client/maintenance.js';
-import type { Hint } from '../errors/hints.js';
+import { alarmTexts } from '../members/client/maintenance.js';
+import type { Hint } from '../util/errors/hints.js';
 import { type DoctorFinding, doctorErrorFinding } from './finding.js';
 
 export interface MemberAvailability {

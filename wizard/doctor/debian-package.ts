@@ -1,9 +1,9 @@
 // Finds members whose data a purge of Debian's etcd package would delete.
 
 import { pathExists } from '#pki';
-import { describePurge, isDeletedByPurge, purgeHint, purgeScript } from '../runtime/debian-package.js';
-import { commonLayout } from '../runtime/host-layout.js';
-import type { Workspace } from '../workspace.js';
+import { describePurge, isDeletedByPurge, purgeHint, purgeScript } from '../members/runtime/debian-package.js';
+import { commonLayout } from '../members/runtime/host-layout.js';
+import type { Workspace } from '../members/workspace.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
 
 const purgeFinding = (where: string, folder: string): DoctorFinding =>

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { caAnnouncementTime, describeEntry, type InventoryEntry, needsRenewal } from '../certificates/due.js';
-import { command } from '../errors/hints.js';
+import type { Workspace } from '../members/workspace.js';
 import { isFilesOnly } from '../plan/plan.js';
-import type { Workspace } from '../workspace.js';
+import { command } from '../util/errors/hints.js';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,

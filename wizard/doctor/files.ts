@@ -4,19 +4,19 @@ import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { futureBackupHint, futureDatedBackups } from '../client/backup-files.js';
 import { pkiFolder, planFile } from '../dir/layout.js';
 import { readMemberPid } from '../dir/pid-files.js';
 import { startTimeOf } from '../dir/process-identity.js';
 import { readUpkeepResults } from '../dir/upkeep-record.js';
-import { command } from '../errors/hints.js';
+import { futureBackupHint, futureDatedBackups } from '../members/client/backup-files.js';
+import { unitFolder } from '../members/runtime/host-layout.js';
+import { probeMemberPorts, probePort } from '../members/runtime/ports.js';
+import type { Workspace } from '../members/workspace.js';
 import { serviceName } from '../plan/plan.js';
 import { runsUnattended } from '../plan/validity.js';
-import { unitFolder } from '../runtime/host-layout.js';
-import { probeMemberPorts, probePort } from '../runtime/ports.js';
+import { command } from '../util/errors/hints.js';
 import { isReadDenied } from '../util/file-access.js';
 import { ignoredModes, ignoresModes } from '../util/file-modes.js';
-import type { Workspace } from '../workspace.js';
 import {
   type DoctorCode,
   type DoctorFinding,

@@ -2,12 +2,12 @@
 
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
-import { fetchPage, type TlsCredentials } from '../client/pages.js';
-import { renderHint } from '../errors/hints.js';
-import { verifyGatewayNeedsPassword } from '../probes/gateway-user.js';
-import { summarizeVerifications } from '../probes/verification.js';
+import { verifyGatewayNeedsPassword } from '../access/probes/gateway-user.js';
+import { summarizeVerifications } from '../access/probes/verification.js';
+import { fetchPage, type TlsCredentials } from '../members/client/pages.js';
+import type { Workspace } from '../members/workspace.js';
+import { renderHint } from '../util/errors/hints.js';
 import { parseJson } from '../util/input.js';
-import type { Workspace } from '../workspace.js';
 import {
   type DoctorFinding,
   doctorErrorFinding,

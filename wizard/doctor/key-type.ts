@@ -10,8 +10,8 @@ import {
 } from '#pki';
 import { listCertificates } from '../certificates/managed.js';
 import { issuedFolder, pkiFolder } from '../dir/layout.js';
+import type { Workspace } from '../members/workspace.js';
 import { manualPath } from '../version.js';
-import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 const datedKeyTypes: Readonly<Record<string, string>> = { 'ecdsa-p256': 'a P-256', ed25519: 'an Ed25519' };

@@ -1,17 +1,17 @@
 // Checks a running cluster with requests, with or without a plan.
 
 import { ClusterError, type EtcdClient, findEtcdctlProxy, hasServerResponded, withTimeout } from '#cluster';
-import { servesKubernetes } from '../client/client.js';
-import type { TlsCredentials } from '../client/pages.js';
-import { isReachable, surveyTimeoutMs } from '../client/survey.js';
 import type { Session } from '../dir/session.js';
-import { engineFor } from '../engine/engines.js';
-import { isTestedEtcd } from '../engine/flawed-etcd.js';
-import { command } from '../errors/hints.js';
-import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
+import { servesKubernetes } from '../members/client/client.js';
+import type { TlsCredentials } from '../members/client/pages.js';
+import { isReachable, surveyTimeoutMs } from '../members/client/survey.js';
+import { engineFor } from '../members/engine/engines.js';
+import { isTestedEtcd } from '../members/engine/flawed-etcd.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
 import type { Plan } from '../plan/plan.js';
-import { runtimeFor } from '../runtime/runtimes.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { command } from '../util/errors/hints.js';
+import { isAuthError, storeErrorHint } from '../util/errors/store-hints.js';
 import { authFindings } from './access.js';
 import {
   type DoctorFinding,

@@ -1,6 +1,6 @@
 import { ClusterError, type EtcdClient, formatHexId, hasServerResponded, type MemberInfo } from '#cluster';
 import { quoteShellPrintable } from '#templates';
-import { alarmKinds } from '../client/maintenance.js';
+import { alarmKinds } from '../members/client/maintenance.js';
 import {
   type EndpointStatus,
   type FailedRequest,
@@ -9,13 +9,13 @@ import {
   requestStatus,
   respondingMembers,
   surveyTimeoutMs,
-} from '../client/survey.js';
-import { command } from '../errors/hints.js';
-import { isAuthError, storeErrorHint } from '../errors/store-hints.js';
+} from '../members/client/survey.js';
 import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
 import type { Plan } from '../plan/plan.js';
 import { quorumSize } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { command } from '../util/errors/hints.js';
+import { isAuthError, storeErrorHint } from '../util/errors/store-hints.js';
 import { quoteValue } from '../util/format.js';
 import { availabilityFindings } from './availability.js';
 import {

@@ -1,7 +1,7 @@
 import { withTimeout } from '#cluster';
 import { quoteShellIfNeeded } from '#templates';
-import { fetchPage, type TlsCredentials } from '../client/pages.js';
-import { command } from '../errors/hints.js';
+import { fetchPage, type TlsCredentials } from '../members/client/pages.js';
+import { command } from '../util/errors/hints.js';
 import { formatMegabytes } from '../util/format.js';
 import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
 import type { MemberStatusResponse } from './members.js';

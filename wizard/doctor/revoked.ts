@@ -3,10 +3,10 @@
 import { type RevocationEntry, readCertificate } from '#pki';
 import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.js';
 import { withDirLedger } from '../dir/authority.js';
-import type { NextStep } from '../errors/hints.js';
+import type { Workspace } from '../members/workspace.js';
 import { rootUserAndRole } from '../plan/plan.js';
+import type { NextStep } from '../util/errors/hints.js';
 import { quoteIfNeeded } from '../util/format.js';
-import type { Workspace } from '../workspace.js';
 import { type DoctorFinding, doctorInfoFinding } from './finding.js';
 
 /** Undefined for the certificates that the cluster depends on: those of members and of root. */

@@ -1,5 +1,5 @@
 import type { RotationStage } from '../dir/rotation-stage.js';
-import type { NextStep } from '../errors/hints.js';
+import type { NextStep } from '../util/errors/hints.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
 
 const resume = ['cert', 'rotate-ca'];

@@ -2,8 +2,8 @@
 
 import { type Certificate, certificateFieldsOf, isRoot, parseCertificate } from '#pki';
 import { endpointText } from '../certificates/verify/live.js';
-import { readAcceptedCas } from '../client/accepted-cas.js';
-import { type Endpoint, tlsHandshake } from '../client/handshake.js';
+import { readAcceptedCas } from '../members/client/accepted-cas.js';
+import { type Endpoint, tlsHandshake } from '../members/client/handshake.js';
 import { escapeInvisible } from '../util/format.js';
 import { type DoctorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
 

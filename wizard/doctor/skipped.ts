@@ -1,6 +1,6 @@
 // Collects the checks that did not run. They travel among the findings, and are separated for output.
 
-import type { SkippedCheck } from '../errors/skipped.js';
+import type { SkippedCheck } from '../util/errors/skipped.js';
 import type { DoctorCode, DoctorFinding } from './finding.js';
 
 /** Findings that only say that a check did not run, with that check. */

@@ -4,7 +4,7 @@ import type { EtcdClient } from '#cluster';
 import { type ClientFilePaths, inspectCertificate, parseCertificate, readCertificates } from '#pki';
 import { readAccess } from '../access/live.js';
 import { parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
-import type { TlsCredentials } from '../client/pages.js';
+import type { TlsCredentials } from '../members/client/pages.js';
 import { rootUserAndRole } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
 import { quoteIfNeeded } from '../util/format.js';

@@ -10,11 +10,11 @@ import { isFromPortal } from '../certificates/inventory/ledger.js';
 import { listCertificates } from '../certificates/managed.js';
 import { withDirLedgers } from '../dir/authority.js';
 import { readRotationStage } from '../dir/rotation-stage.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
+import type { Workspace } from '../members/workspace.js';
 import { type Plan, usersOf } from '../plan/plan.js';
 import { mapConcurrent } from '../util/concurrent.js';
-import type { Workspace } from '../workspace.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
 
 /** Says what it was issued for; undefined for those of devices and `cert issue`, whose keys need not be in DIR. */

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { usageError } from '../errors/usage.js';
+import { usageError } from '../util/errors/usage.js';
 import { CallChecker, objectWith, optional, textArgument } from './call-checker.js';
 import type {
   AddUserOptions,

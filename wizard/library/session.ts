@@ -8,18 +8,18 @@ import { planFile } from '../dir/layout.js';
 import { withPendingEdits } from '../dir/plan-store.js';
 import type { Reporter, Session } from '../dir/session.js';
 import { silentReporter } from '../dir/session.js';
-import { type ExitCode, exitCodes, WizardError } from '../errors/errors.js';
-import { withDir } from '../errors/hints.js';
-import { addStoreHint } from '../errors/store-hints.js';
-import { stepsLeft, trackWork } from '../errors/work.js';
+import { allowTunnels } from '../members/runtime/runtimes.js';
+import { withSshPool } from '../members/runtime/ssh/ssh-pool.js';
+import type { Workspace } from '../members/workspace.js';
+import { reopenWorkspace } from '../members/workspace.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
-import { allowTunnels } from '../runtime/runtimes.js';
-import { withSshPool } from '../runtime/ssh/ssh-pool.js';
 import { combineSignals } from '../util/combine-signals.js';
-import type { Workspace } from '../workspace.js';
-import { reopenWorkspace } from '../workspace.js';
+import { type ExitCode, exitCodes, WizardError } from '../util/errors/errors.js';
+import { withDir } from '../util/errors/hints.js';
+import { addStoreHint } from '../util/errors/store-hints.js';
+import { stepsLeft, trackWork } from '../util/errors/work.js';
 import type { OpenClusterOptions, OperationOptions } from './types.js';
 
 function passphrasesOf(passphrase: string | undefined): PassphraseSource {

@@ -1,13 +1,13 @@
 import type { RevocationResult } from '../certificates/revoking.js';
 import type { Session } from '../dir/session.js';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
-import { leaveStep } from '../errors/work.js';
+import type { PendingChange } from '../members/runtime/runtime.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
+import type { Workspace } from '../members/workspace.js';
 import type { Plan } from '../plan/plan.js';
-import type { PendingChange } from '../runtime/runtime.js';
-import { runtimeFor } from '../runtime/runtimes.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
+import { leaveStep } from '../util/errors/work.js';
 import { pluralize } from '../util/format.js';
-import type { Workspace } from '../workspace.js';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
@@ -29,7 +29,7 @@ async function mayUpload(workspace: Workspace, names: readonly string[]): Promis
 export async function uploadCertificates(workspace: Workspace): Promise<void> {
   const names = membersWith(await workspace.runtime.driver.pendingChanges(workspace.dir), 'certificates');
   if (names.length > 0 && (await mayUpload(workspace, names))) {
-    const { deliverChanges } = await import('../rollout/deliver.js');
+    const { deliverChanges } = await import('../members/rollout/deliver.js');
     const uploads =
       (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
     workspace.report.endProgress();
@@ -54,7 +54,7 @@ async function uploadAtEnd(workspace: Workspace, isOwn: boolean): Promise<void> 
   try {
     await uploadCertificates(workspace);
   } catch (error) {
-    const { UnreachedHostsError } = await import('../rollout/deliver.js');
+    const { UnreachedHostsError } = await import('../members/rollout/deliver.js');
     if (!(error instanceof UnreachedHostsError)) throw error;
     if (!isOwn) return printPendingHostChanges(workspace);
     if (!error.isPartial) throw error;

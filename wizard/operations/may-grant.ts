@@ -6,7 +6,7 @@ import { formatPermissions } from '../access/format-keys.js';
 import { toPasswordChanges } from '../access/passwords.js';
 import { previewAccess } from '../access/preview.js';
 import { withPendingEdits } from '../dir/plan-store.js';
-import { reopenWorkspace, type Workspace } from '../workspace.js';
+import { reopenWorkspace, type Workspace } from '../members/workspace.js';
 
 const grantsNothing = ['doctor', 'member remove', 'monitoring'];
 

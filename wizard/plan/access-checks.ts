@@ -1,6 +1,12 @@
 import { looksLikeHost } from '#pki';
-import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
+import {
+  errorFinding,
+  formatPlanPath,
+  type PlanFinding,
+  type PlanPath,
+  warningFinding,
+} from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { isGatewayUser } from './applications.js';

@@ -1,4 +1,4 @@
-import { errorFinding, type Finding, type PlanFinding } from '../errors/finding.js';
+import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.js';
 import type { PlanParts } from './parts.js';
 import type { CipherSuite, KeyType } from './plan.js';
 

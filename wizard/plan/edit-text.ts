@@ -1,7 +1,7 @@
 // The edits that commands make to the text of a plan. Each states the wanted value, and `withValue` writes the
 // difference.
 
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { withoutHostListeners } from './listeners.js';
 import type { Member, NewMember, PortalSettings, Role, User } from './plan.js';

@@ -1,7 +1,7 @@
 // Edits of a plan's value, typed as PATH=VALUE. The caller validates the result.
 
-import type { PlanPath } from '../errors/finding.js';
-import { usageError } from '../errors/usage.js';
+import type { PlanPath } from '../util/errors/finding.js';
+import { usageError } from '../util/errors/usage.js';
 import { quoteValue } from '../util/format.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { isMapping } from './differences.js';

@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import { describeSetting, flagNames } from '#cluster/settings';
-import { formatPlanPath, type PlanPath } from '../errors/finding.js';
-import { usageError } from '../errors/usage.js';
+import { formatPlanPath, type PlanPath } from '../util/errors/finding.js';
+import { usageError } from '../util/errors/usage.js';
 import { quoteValue } from '../util/format.js';
 import { findClosestMatch } from '../util/nearest.js';
 import { absentFieldHint } from './absent-fields.js';

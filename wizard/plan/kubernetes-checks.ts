@@ -1,6 +1,6 @@
-import { WizardError } from '../errors/errors.js';
-import { errorFinding, type PlanFinding, unusedFieldFinding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
+import { WizardError } from '../util/errors/errors.js';
+import { errorFinding, type PlanFinding, unusedFieldFinding } from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
 import { quoteValue } from '../util/format.js';
 import { podMember } from './kubernetes-schema.js';
 import type { PlanCheck, PlanParts } from './parts.js';

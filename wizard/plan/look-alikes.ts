@@ -1,4 +1,4 @@
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 
 // Detects user names that look alike but differ. People could confuse them and give permissions to the wrong user.

@@ -1,4 +1,10 @@
-import { errorFinding, formatPlanPath, type PlanFinding, type PlanPath, warningFinding } from '../errors/finding.js';
+import {
+  errorFinding,
+  formatPlanPath,
+  type PlanFinding,
+  type PlanPath,
+  warningFinding,
+} from '../util/errors/finding.js';
 import { pluralize, quoteValue } from '../util/format.js';
 import { canonicalHost, isIpAddress, isLoopback } from './address.js';
 import { kubernetesChecks } from './kubernetes-checks.js';

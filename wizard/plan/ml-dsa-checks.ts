@@ -1,8 +1,8 @@
 // ML-DSA keys work only with some engines, programs and other fields of a plan.
 
 import { defaultKeyType, isMlDsa, mlDsaRequirement, supportsMlDsa } from '#pki';
-import { errorFinding, type Finding, type PlanFinding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
+import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
 import type { PlanParts } from './parts.js';
 import type { Plan } from './plan.js';
 

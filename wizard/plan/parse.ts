@@ -1,5 +1,5 @@
-import { errorFinding, type PlanFinding } from '../errors/finding.js';
 import { memoizeRecent } from '../util/cached.js';
+import { errorFinding, type PlanFinding } from '../util/errors/finding.js';
 import { valueAt } from '../util/input.js';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
 import { checkCipherSuites } from './cipher-suites.js';

@@ -1,7 +1,7 @@
 // Extracts the valid parts from a plan that may have errors.
 
 import type * as z from 'zod';
-import type { PlanFinding, PlanPath } from '../errors/finding.js';
+import type { PlanFinding, PlanPath } from '../util/errors/finding.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { defaultKubernetes, kubernetesSchema } from './kubernetes-schema.js';
 import { upkeepSchema } from './operation-schema.js';

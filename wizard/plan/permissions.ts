@@ -1,4 +1,4 @@
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import type { accessTypes } from './values.js';
 

@@ -1,5 +1,5 @@
-import { errorFinding, type PlanFinding, warningFinding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
+import { errorFinding, type PlanFinding, warningFinding } from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
 import { asRecord, valueAt } from '../util/input.js';
 import { missingOwnerClaims } from './job-claims.js';
 import type { PlanCheck, PlanParts } from './parts.js';

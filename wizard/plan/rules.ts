@@ -9,7 +9,7 @@ import {
   peerNameIn,
   tokenUriProblems,
 } from '#pki';
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { isUnspecified, isUnusableAddress, isWildcardName } from './address.js';
 import { checkConfusableName } from './look-alikes.js';

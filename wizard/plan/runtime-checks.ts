@@ -7,7 +7,7 @@ import {
   type PlanPath,
   unusedFieldFinding,
   warningFinding,
-} from '../errors/finding.js';
+} from '../util/errors/finding.js';
 import { valueAt } from '../util/input.js';
 import type { PlanCheck, PlanParts } from './parts.js';
 import { parseQuantity } from './pod-schema.js';

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { errorFinding, type PlanFinding, type PlanPath } from '../errors/finding.js';
+import { errorFinding, type PlanFinding, type PlanPath } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { valueAt } from '../util/input.js';
 import { findClosestMatch } from '../util/nearest.js';

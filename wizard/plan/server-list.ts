@@ -2,7 +2,7 @@
 
 import { isIP, isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { quoteValue } from '../util/format.js';
 import { urlHost } from './address.js';
 import { sshArgumentSchema, sshSchema } from './operation-schema.js';

@@ -9,7 +9,7 @@ import {
   type PlanPath,
   unusedFieldFinding,
   warningFinding,
-} from '../errors/finding.js';
+} from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { noWalFolderHint } from './absent-fields.js';

@@ -1,5 +1,5 @@
 import { isAbsolute, normalize } from 'node:path/posix';
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 import { quoteValue } from '../util/format.js';
 import { isIpAddress, isUnusableAddress } from './address.js';
 import { patternRule, type ValidationRule } from './rules.js';

@@ -1,8 +1,8 @@
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
 import type { z } from 'zod';
-import { WizardError } from '../errors/errors.js';
-import type { PlanFinding, PlanPath } from '../errors/finding.js';
-import { errorFinding } from '../errors/finding.js';
+import { WizardError } from '../util/errors/errors.js';
+import type { PlanFinding, PlanPath } from '../util/errors/finding.js';
+import { errorFinding } from '../util/errors/finding.js';
 import { pluralize } from '../util/format.js';
 import { planSchema } from './schema.js';
 import { schemaFindings } from './schema-findings.js';

@@ -1,7 +1,7 @@
 // What `--set` means beyond the assignment itself, for `init` and `apply` alike.
 
-import type { WizardError } from '../errors/errors.js';
-import { type Finding, formatPlanPath } from '../errors/finding.js';
+import type { WizardError } from '../util/errors/errors.js';
+import { type Finding, formatPlanPath } from '../util/errors/finding.js';
 import { valueAt } from '../util/input.js';
 import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.js';
 import { everyEntry, formatFieldPath } from './field-paths.js';

@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { type Directives, directiveValues, isSingleUnitLine } from '#templates';
-import type { Finding } from '../errors/finding.js';
+import type { Finding } from '../util/errors/finding.js';
 import { didYouMean } from '../util/nearest.js';
 import { booleanDirectives, directiveNames, type UnitSection, unitSections } from './unit-names.js';
 import { booleanRule, valueRules } from './unit-values.js';

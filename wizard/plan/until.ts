@@ -1,7 +1,7 @@
 import type { EndDate } from '#cluster';
 import { dayMs } from '#pki';
-import { command } from '../errors/hints.js';
-import { usageError } from '../errors/usage.js';
+import { command } from '../util/errors/hints.js';
+import { usageError } from '../util/errors/usage.js';
 import { pluralize, quoteValue } from '../util/format.js';
 import type { ValidationRule } from './rules.js';
 

@@ -1,5 +1,5 @@
-import { errorFinding, unusedFieldFinding } from '../errors/finding.js';
-import { command } from '../errors/hints.js';
+import { errorFinding, unusedFieldFinding } from '../util/errors/finding.js';
+import { command } from '../util/errors/hints.js';
 import type { PlanCheck } from './parts.js';
 
 const onHosts: PlanCheck = ({ upkeep, run }) =>

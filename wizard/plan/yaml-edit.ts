@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 import { asRecord, valueAt } from '../util/input.js';
 import {
   applyCuts,

@@ -15,8 +15,8 @@ import {
   unreadableRecordRevision,
 } from '../access/records/people.js';
 import { recordKeyId } from '../access/records/sealed.js';
-import { WizardError } from '../errors/errors.js';
 import { mapConcurrent } from '../util/concurrent.js';
+import { WizardError } from '../util/errors/errors.js';
 import type { PortalAccess } from './access.js';
 import type { PortalBase } from './base.js';
 

@@ -1,4 +1,4 @@
-import { WizardError } from '../errors/errors.js';
+import { WizardError } from '../util/errors/errors.js';
 
 /** A response header for clients, which must not depend on a message's wording. */
 export const refusalHeader = 'quorate-refusal';

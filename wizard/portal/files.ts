@@ -6,8 +6,8 @@ import { parsePortalKeyFile } from '../access/records/key-file.js';
 import { recordKeyId, recordKeyIn, recordKeyOf } from '../access/records/sealed.js';
 import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
 import { portalFiles, providerCaFile } from '../dir/layout.js';
-import { WizardError } from '../errors/errors.js';
 import { type PortalEndpoint, readPortalEndpoint } from '../operations/portal/contact.js';
+import { WizardError } from '../util/errors/errors.js';
 import type { DeviceKeyType } from './device-keys.js';
 import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
 

@@ -2,8 +2,6 @@
 
 import { CsvError, parse } from 'csv-parse/sync';
 import { decodeTextLossy, readBytes } from '#pki';
-import { WizardError } from '../errors/errors.js';
-import { command } from '../errors/hints.js';
 import type { Invitee } from '../operations/users/invitees.js';
 import { confusableSkeleton } from '../plan/look-alikes.js';
 import { userNameRule } from '../plan/rules.js';
@@ -15,6 +13,8 @@ import {
   parseExpiry,
   resolveEndDate,
 } from '../plan/until.js';
+import { WizardError } from '../util/errors/errors.js';
+import { command } from '../util/errors/hints.js';
 import { quoteValue } from '../util/format.js';
 import { didYouMean } from '../util/nearest.js';
 import { createDateReader } from './date-column.js';

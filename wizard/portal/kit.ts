@@ -12,7 +12,7 @@ import {
 } from '#templates';
 import { readableExample } from '../access/example.js';
 import { formatPermissions } from '../access/format-keys.js';
-import type { EffectivePermissions } from '../client/permissions.js';
+import type { EffectivePermissions } from '../members/client/permissions.js';
 import { portalLink } from '../operations/portal/contact.js';
 import { withShellVariables } from '../operations/portal/script.js';
 import type { DeviceKeyType } from './device-keys.js';

@@ -9,11 +9,11 @@ import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
 import { withDirLedger } from '../dir/authority.js';
 import { portalFiles, portalFolder } from '../dir/layout.js';
 import { listCaFolders } from '../dir/rotation-stage.js';
-import { command } from '../errors/hints.js';
 import { validUserCertificates } from '../operations/credentials/certificates.js';
 import { portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
 import type { Plan } from '../plan/plan.js';
 import { invitedUsersOf } from '../plan/plan.js';
+import { command } from '../util/errors/hints.js';
 
 // Which users of the portal lose access when the old CA is dropped.
 

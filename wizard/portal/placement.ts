@@ -7,16 +7,16 @@ import { portalFiles } from '../dir/layout.js';
 import type { PlanEdit } from '../dir/plan-draft.js';
 import { noEdit } from '../dir/plan-draft.js';
 import type { Session } from '../dir/session.js';
+import { runtimeFor } from '../members/runtime/runtimes.js';
+import { isOwnHost } from '../members/runtime/ssh/this-machine.js';
+import { reopenWorkspace, type Workspace } from '../members/workspace.js';
 import { changePlan } from '../operations/change-plan.js';
 import { invalidUserError } from '../operations/users/refusals.js';
 import { withPortal } from '../plan/edit-text.js';
 import type { Plan, PortalSettings, RunMode } from '../plan/plan.js';
 import { canRunPortal } from '../plan/portal-check.js';
 import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
-import { runtimeFor } from '../runtime/runtimes.js';
-import { isOwnHost } from '../runtime/ssh/this-machine.js';
 import { detectHostAddress } from '../util/host-address.js';
-import { reopenWorkspace, type Workspace } from '../workspace.js';
 
 /** `port` applies only to a new portal. */
 export interface PortalPlacement {

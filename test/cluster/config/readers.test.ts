@@ -11,7 +11,7 @@ const sources = [
     .filter((file) => file.endsWith('.ts'))
     .map((file) => `${member}${file}`),
   ...['server.ts', 'logger.ts'].map((file) => `${serve}${file}`),
-  ...['serve.ts'].map((file) => `${serve}../wizard/cli/commands/${file}`),
+  ...['serve.ts'].map((file) => `${serve}../wizard/ui/cli/commands/${file}`),
 ].map((path) => readFileSync(path, 'utf8'));
 
 /** Set to another value than its own, a warning says that it changes nothing (see the flags that are `markIgnored`). */

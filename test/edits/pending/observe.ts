@@ -10,7 +10,7 @@ import { openHistoryFile } from '../../../wizard/access/history/file.js';
 import { activeGrants } from '../../../wizard/access/history/grants.js';
 import { readAccess } from '../../../wizard/access/live.js';
 import { effectiveUserPermissions } from '../../../wizard/access/users-and-roles.js';
-import { acceptsConnections } from '../../../wizard/client/health.js';
+import { acceptsConnections } from '../../../wizard/members/client/health.js';
 import { readTree } from '../../lifecycle/processes.js';
 import type { Cluster } from '../cluster.js';
 

@@ -1,6 +1,6 @@
 // What an administrator forgets, or does by hand on a host.
 
-import { writeNodeMirror } from '../../wizard/packaging/node-mirror.js';
+import { writeNodeMirror } from '../../wizard/members/packaging/node-mirror.js';
 import { Violation } from '../violation.js';
 import type { Host, Hosts, Setup } from './hosts.js';
 import { patchedNodeVersion, untilHealthy } from './reality.js';

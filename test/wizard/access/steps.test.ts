@@ -14,7 +14,7 @@ import {
   coversPermissions,
   type Permission,
   unionPermissions,
-} from '../../../wizard/client/permissions.js';
+} from '../../../wizard/members/client/permissions.js';
 import { fc } from '../../support/fast-check.js';
 
 const keys = ['a', 'b', 'c', 'd'];

@@ -1,4 +1,4 @@
-// Other run modes: test/servers/expiry.long.test.ts and test/wizard/cli/commands/adopt-external.long.test.ts.
+// Other run modes: test/servers/expiry.long.test.ts and test/wizard/ui/cli/commands/adopt-external.long.test.ts.
 
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -7,14 +7,14 @@ import { byName, planFacts } from '../../../wizard/access/desired/facts.js';
 import { type NewAccessEvent, stampEvents } from '../../../wizard/access/history/events.js';
 import { summarizeHistory } from '../../../wizard/access/history/log.js';
 import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.js';
-import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
-import { WizardError } from '../../../wizard/errors/errors.js';
+import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.js';
 import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.js';
 import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { PlanPermission } from '../../../wizard/plan/permissions.js';
 import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
 import { plannedEndDates } from '../../../wizard/plan/until.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
 
 const now = new Date('2030-01-01');
 

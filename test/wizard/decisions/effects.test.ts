@@ -2,9 +2,9 @@ import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { readAccess } from '../../../wizard/access/live.js';
-import { fromPlanPermission, toStoredPermission } from '../../../wizard/client/permissions.js';
 import { kitFiles, memberFiles } from '../../../wizard/dir/layout.js';
 import { openCluster } from '../../../wizard/library/open.js';
+import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { runHere } from '../../support/quorate.js';
 import { recordPlan } from '../../support/record.js';

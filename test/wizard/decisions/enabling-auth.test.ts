@@ -13,8 +13,8 @@ import {
   settleAuth,
 } from '../../../wizard/access/enable-auth.js';
 import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
+import { openWorkspace } from '../../../wizard/members/workspace.js';
 import { checkApiServerUser } from '../../../wizard/operations/apply/auth-review.js';
-import { openWorkspace } from '../../../wizard/workspace.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { testWorkspace } from '../../support/workspace.js';

@@ -1,7 +1,7 @@
 // The guard has to hold for any decision, so these are deliberately wrong.
 
 import test from 'ava';
-import { fromPlanPermission, type Permission } from '../../../wizard/client/permissions.js';
+import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.js';
 import { checkDecision } from '../../../wizard/operations/users/commit.js';
 import { AccessDecision } from '../../../wizard/operations/users/decision.js';
 import { type AccessState, readAccessState } from '../../../wizard/operations/users/state.js';

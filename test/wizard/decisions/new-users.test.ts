@@ -1,8 +1,8 @@
 import test from 'ava';
-import type { WizardError } from '../../../wizard/errors/errors.js';
 import { decideNewUsers, parseApplication, type UserRequest } from '../../../wizard/operations/users/new-user.js';
 import type { AccessState } from '../../../wizard/operations/users/state.js';
 import type { User } from '../../../wizard/plan/plan.js';
+import type { WizardError } from '../../../wizard/util/errors/errors.js';
 import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.js';
 
 const addBoth = (state: AccessState, fields: Partial<UserRequest>) =>

@@ -6,7 +6,7 @@ import {
   correctedAccess,
   type RestoreFacts,
 } from '../../../wizard/access/desired/restored.js';
-import { fromPlanPermission } from '../../../wizard/client/permissions.js';
+import { fromPlanPermission } from '../../../wizard/members/client/permissions.js';
 import { type Given, permissionsIn, stateOf } from './access-state.js';
 
 /** The store of `Given` is the snapshot, which has revision 10. */

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { fromPlanPermission } from '../../../wizard/client/permissions.js';
+import { fromPlanPermission } from '../../../wizard/members/client/permissions.js';
 import type { AccessDecision } from '../../../wizard/operations/users/decision.js';
 import { decideUserRemoval } from '../../../wizard/operations/users/remove.js';
 import {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import type { TextQuestion } from '../../../wizard/cli/prompts/question.js';
-import { invitationDialogue } from '../../../wizard/cli/prompts/user-dialogues.js';
-import { otherSetups } from '../../../wizard/interview/questions/other-setups.js';
+import type { TextQuestion } from '../../../wizard/ui/cli/prompts/question.js';
+import { invitationDialogue } from '../../../wizard/ui/cli/prompts/user-dialogues.js';
+import { otherSetups } from '../../../wizard/ui/interview/questions/other-setups.js';
 import { createPlan } from './fixtures.js';
 
 test('the menu invites a user who has a local kit, and does not propose their name', async (t) => {

@@ -3,7 +3,7 @@ import { readdirSync, renameSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { openCluster } from '../../../wizard/index.js';
-import { stopAllMembers } from '../../../wizard/runtime/local/member-process.js';
+import { stopAllMembers } from '../../../wizard/members/runtime/local/member-process.js';
 import { findUnguarded, guardedCommands } from '../../commands/guarded.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { appliedCluster } from '../../support/local-cluster.js';

@@ -6,7 +6,7 @@ import test from 'ava';
 import { authorityFiles } from '#pki';
 import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.js';
 import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
-import type { SkippedCheck } from '../../../wizard/errors/skipped.js';
+import type { SkippedCheck } from '../../../wizard/util/errors/skipped.js';
 import { endsBroken } from '../../support/final-checks/index.js';
 import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
 import { main, runHere } from '../../support/quorate.js';

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'ava';
 import { classicalKeyTypes } from '#pki';
-import type { WizardError } from '../../../wizard/errors/errors.js';
 import { parsePlan } from '../../../wizard/plan/parse.js';
 import { cipherSuites } from '../../../wizard/plan/values.js';
+import type { WizardError } from '../../../wizard/util/errors/errors.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 import { requires } from '../../support/required-tools.js';
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { WizardError } from '../../../wizard/errors/errors.js';
 import { applyFieldEdits, parseAssignment, splitAssignments } from '../../../wizard/plan/field-edits.js';
 import { defaultPlan } from '../../../wizard/plan/plan.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
 import { valueAt } from '../../../wizard/util/input.js';
 
 const edit = (text: string): unknown => applyFieldEdits(defaultPlan, splitAssignments(text).map(parseAssignment));

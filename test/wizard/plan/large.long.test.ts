@@ -5,11 +5,11 @@ import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { stringify } from 'yaml';
 import { parseAccessDeclaration } from '../../../wizard/access/export.js';
-import { WizardError } from '../../../wizard/errors/errors.js';
 import { withUser } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import { readPlanSource } from '../../../wizard/plan/source.js';
 import { largeYamlLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 const repeated = (count: number, entry: (at: number) => string): string =>

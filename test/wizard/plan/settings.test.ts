@@ -1,7 +1,7 @@
 import test from 'ava';
-import { WizardError } from '../../../wizard/errors/errors.js';
+import { runtimeFor } from '../../../wizard/members/runtime/runtimes.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { runtimeFor } from '../../../wizard/runtime/runtimes.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
 
 const planText = (cluster: string, member = ''): string => `version: 1
 cluster: { name: demo, ${cluster} }

@@ -1,13 +1,13 @@
 import test from 'ava';
-import type { FlagType } from '../../../wizard/engine/etcd-flags.js';
-import { etcdFlags } from '../../../wizard/engine/etcd-flags.js';
+import type { FlagType } from '../../../wizard/members/engine/etcd-flags.js';
+import { etcdFlags } from '../../../wizard/members/engine/etcd-flags.js';
+import { memberSettings } from '../../../wizard/members/runtime/member-settings.js';
 import { shareDirectives } from '../../../wizard/operations/takeover/kept-directives.js';
 import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.js';
 import { fromArguments, fromEnvironment, fromUnit } from '../../../wizard/operations/takeover/old-settings.js';
 import { withClusterDirectives, withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
 import { parsePlanText } from '../../../wizard/plan/parse.js';
 import type { Member } from '../../../wizard/plan/plan.js';
-import { memberSettings } from '../../../wizard/runtime/member-settings.js';
 
 const before =
   'version: 1\ncluster: { name: a, engine: etcd, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';

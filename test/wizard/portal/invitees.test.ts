@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { toCsv } from '../../../wizard/access/history/csv.js';
-import { WizardError } from '../../../wizard/errors/errors.js';
 import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 function read(t: ExecutionContext, content: string | Buffer, warnings: string[] = []) {

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { tryConnect } from '../../../wizard/client/transport.js';
+import { tryConnect } from '../../../wizard/members/client/transport.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { freePort } from '../../support/ports.js';
 import { eventually } from '../../support/wait.js';

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { WizardError } from '../../../wizard/errors/errors.js';
-import { formatPlanFinding } from '../../../wizard/errors/finding.js';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
 import { printPlan } from '../../../wizard/plan/print.js';
+import { WizardError } from '../../../wizard/util/errors/errors.js';
+import { formatPlanFinding } from '../../../wizard/util/errors/finding.js';
 import { plannedCluster } from '../../support/local-cluster.js';
 
 const planWith = (signIn: object): object => ({

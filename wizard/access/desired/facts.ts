@@ -1,6 +1,6 @@
 // The facts on which every decision about access is based: the plan, the access history, removals, and the store.
 
-import type { Permission } from '../../client/permissions.js';
+import type { Permission } from '../../members/client/permissions.js';
 import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
 import { type HistorySummary, summarizeHistory } from '../history/log.js';
 import type { PortalUser } from '../records/people.js';

@@ -1,13 +1,13 @@
 // Decides which users, roles and passwords restored data gets. A restore rolls back keys, never access. The functions
 // are pure.
 
+import type { RecordedPassword } from '../../dir/password-record.js';
 import {
   intersectPermissions,
   type Permission,
   subtractPermissions,
   toEffectivePermissions,
-} from '../../client/permissions.js';
-import type { RecordedPassword } from '../../dir/password-record.js';
+} from '../../members/client/permissions.js';
 import type { AccessHistory } from '../history/events.js';
 import { asStale, isFromAccessRequest, type PortalUser } from '../records/people.js';
 import type { UsersAndRoles } from '../users-and-roles.js';

@@ -1,6 +1,6 @@
 // Decides which roles the store should have, and with which permissions. The functions are pure.
 
-import { coversPermissions, type Permission, toEffectivePermissions } from '../../client/permissions.js';
+import { coversPermissions, type Permission, toEffectivePermissions } from '../../members/client/permissions.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { NewAccessEvent } from '../history/events.js';
 import type { AccessFacts } from './facts.js';

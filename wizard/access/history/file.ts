@@ -3,7 +3,7 @@ import pLimit from 'p-limit';
 import { decodeText, pathExists, privateMode, readWholeFile, replaceFile } from '#pki';
 import { historyFile } from '../../dir/layout.js';
 import { withStateLock } from '../../dir/lock.js';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { parseJson } from '../../util/input.js';
 import {
   type AccessHistory,

@@ -1,4 +1,4 @@
-import { toEffectivePermissions } from '../../client/permissions.js';
+import { toEffectivePermissions } from '../../members/client/permissions.js';
 import { formatExactEndDate } from '../../plan/until.js';
 import { formatTimestamp } from '../../util/format.js';
 import { formatPermissions } from '../format-keys.js';

@@ -2,7 +2,7 @@
 // The functions are pure.
 
 import { coversIntervals } from '#cluster';
-import { type EffectivePermissions, toEffectivePermissions } from '../../client/permissions.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.js';
 import { type AccessEvent, type AccessHistory, replacedKitReason } from './events.js';
 import { grantsFromHistory, type RoleGrant } from './grants.js';
 

@@ -4,7 +4,7 @@
 
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import * as z from 'zod';
-import { tunnelOption } from '../../client/transport.js';
+import { tunnelOption } from '../../members/client/transport.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { listenAddressOf } from '../../plan/portal-listen.js';

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders, pathExists } from '#pki';
 import { membersFolder, portalFiles, portalFolder } from '../../dir/layout.js';
-import { command } from '../../errors/hints.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { defaultPortal } from '../../plan/values.js';
+import { command } from '../../util/errors/hints.js';
 import { readJsonFile } from './json-file.js';
 
 /**

@@ -2,8 +2,8 @@
 // still accept the former user's certificate.
 
 import { findNameRisks, type NameRisk } from '../../dir/name-risks.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import type { RemovalRecord } from './revocations.js';
 import { readRoster } from './roster.js';
 

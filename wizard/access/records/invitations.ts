@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keysWithPrefix } from '#cluster';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';
 

@@ -1,6 +1,6 @@
 import type * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { parseJson } from '../../util/input.js';
 
 /**

@@ -1,6 +1,6 @@
-import { WizardError } from '../../errors/errors.js';
 import { confusableSkeleton } from '../../plan/look-alikes.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { quoteValue } from '../../util/format.js';
 import type { Revocations } from './revocations.js';
 import { type EncryptedStore, storeCallOptions } from './sealed.js';

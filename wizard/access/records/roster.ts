@@ -4,8 +4,8 @@ import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from
 import { withDirLedger } from '../../dir/authority.js';
 import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.js';
 import { type rosterSchema, rosterSection } from '../../dir/roster-section.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 
 // The roster: DIR's list of current and former users. It is needed because the plan alone can't distinguish a removed
 // user from one who never existed.

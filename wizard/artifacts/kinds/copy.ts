@@ -1,6 +1,6 @@
 import { join, resolve } from 'node:path';
 import { isKeyPair, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { type ArtifactKind, artifactPhases } from '../artifact.js';
 
 /** A copy of a file with a secret, which is never shown. */

@@ -16,9 +16,9 @@ import {
 import { issuedFolder, pkiFolder } from '../../dir/layout.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
 import { caFileForClients } from '../../dir/trusted-cas.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
 import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { didYouMean } from '../../util/nearest.js';
 import { plannedCertificates } from '../planned.js';
 import { toSafeFileName } from '../typed-names.js';

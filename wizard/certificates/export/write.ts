@@ -2,7 +2,7 @@ import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { writeOutputFiles } from '#pki';
 import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, requestedPkiFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import type { ExportedFile } from './formats.js';
 
 interface WriteOptions {

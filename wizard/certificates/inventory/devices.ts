@@ -5,10 +5,10 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.js';
 import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { dueTime, type Observation, parseValidity, type Validity } from '../due.js';
 import { unobserved } from './unobserved.js';
 

@@ -3,11 +3,11 @@
 import { parseCertificate } from '#pki';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { openRootShell, type RootShell, readHostFiles } from '../../members/runtime/ssh/root-shell.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Member } from '../../plan/plan.js';
-import { openRootShell, type RootShell, readHostFiles } from '../../runtime/ssh/root-shell.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { type Observation, parseValidity } from '../due.js';
 import { kubeadmProfiles } from '../kubeadm-profiles.js';
 import { fetchServedCertificates } from './served.js';

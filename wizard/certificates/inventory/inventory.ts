@@ -1,7 +1,7 @@
 // The certificates in use: when each expires, where that was observed, and what renews it.
 
 import { needsCaImport } from '../../artifacts/missing-ca.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type InventoryEntry, type Observation, toEntry } from '../due.js';
 import type { ManagedCertificate } from '../managed.js';
 import { observeDevices } from './devices.js';

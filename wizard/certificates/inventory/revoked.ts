@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { authorityFiles, isSignedBy, readCertificate, readRevocationList } from '#pki';
 import { withDirLedger } from '../../dir/authority.js';
 import { pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type InventoryEntry, needsRenewal } from '../due.js';
 import { unobserved } from './unobserved.js';
 

@@ -1,12 +1,12 @@
 import { type LedgerLookup, readCertificates, readTextIfPresent } from '#pki';
-import type { Credentials, Endpoint } from '../../client/handshake.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
+import type { Credentials, Endpoint } from '../../members/client/handshake.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import { isLoopback } from '../../plan/address.js';
 import { type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.js';
 import { addFixCommands } from './next-command.js';
 import { withRepairHints } from './repair.js';

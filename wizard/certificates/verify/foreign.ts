@@ -2,9 +2,9 @@
 
 import { basename } from 'node:path';
 import { type Certificate, type Finding, inspectCertificate, isSignedBy, readCertificates } from '#pki';
-import { command } from '../../errors/hints.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
 import { isIpAddress } from '../../plan/address.js';
+import { command } from '../../util/errors/hints.js';
+import type { SkippedCheck } from '../../util/errors/skipped.js';
 import { isReadDenied } from '../../util/file-access.js';
 import { addFixCommands } from './next-command.js';
 import { withRepairHints } from './repair.js';

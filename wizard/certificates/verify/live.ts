@@ -17,11 +17,11 @@ import {
   isValidFor,
   requestHealth,
   tlsHandshake,
-} from '../../client/handshake.js';
-import { currentTransport } from '../../client/transport.js';
-import { command } from '../../errors/hints.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
+} from '../../members/client/handshake.js';
+import { currentTransport } from '../../members/client/transport.js';
 import { urlHost } from '../../plan/address.js';
+import { command } from '../../util/errors/hints.js';
+import type { SkippedCheck } from '../../util/errors/skipped.js';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 

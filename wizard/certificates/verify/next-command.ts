@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { Finding, FindingCode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { renderCommand } from '../../errors/hints.js';
+import { renderCommand } from '../../util/errors/hints.js';
 import type { VerifyTarget } from './subject.js';
 
 // Finds the command that fixes a problem.

@@ -15,7 +15,7 @@ import {
   readCertificates,
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { commandWithoutDir, type NextStep, renderCommand, renderHint } from '../../errors/hints.js';
+import { commandWithoutDir, type NextStep, renderCommand, renderHint } from '../../util/errors/hints.js';
 import { addKeyUsageLine } from '../resign-ca.js';
 import { toSafeFileName } from '../typed-names.js';
 import { authorityPaths } from './subject.js';

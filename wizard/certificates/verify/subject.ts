@@ -14,9 +14,9 @@ import { memberAltNames } from '../../artifacts/members.js';
 import { withoutWithheldKits } from '../../artifacts/withheld-kits.js';
 import { pkiFolder } from '../../dir/layout.js';
 import { trustBundlePath } from '../../dir/rotation-stage.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import type { SkippedCheck } from '../../util/errors/skipped.js';
 import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.js';
 import { plannedCertificates } from '../planned.js';
 

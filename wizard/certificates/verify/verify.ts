@@ -14,9 +14,9 @@ import {
 import { readChains } from '../../dir/authority-history.js';
 import { membersFolder, pkiFolder } from '../../dir/layout.js';
 import { anchorOf, caFileForClients, readMemberTrust } from '../../dir/trusted-cas.js';
-import type { SkippedCheck } from '../../errors/skipped.js';
 import type { Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import type { SkippedCheck } from '../../util/errors/skipped.js';
 import { inspectCrlCopies } from '../revoking.js';
 import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';
 import { withKeyUsageHint } from './repair.js';

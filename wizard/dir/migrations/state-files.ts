@@ -2,7 +2,7 @@
 
 import { basename, join } from 'node:path';
 import { listFolder, listSubfolders, readTextIfPresent } from '#pki';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { asRecord } from '../../util/input.js';
 import { manualPath } from '../../version.js';
 import { kitsFolder, runFolder } from '../layout.js';

@@ -1,8 +1,14 @@
 // Reads the file of `--config-file`. etcd ignores unknown keys, and refuses values of the wrong YAML type.
 
 import { describeSetting } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd-flags.js';
-import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from '../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
+import {
+  etcdFlags,
+  type FlagType,
+  isConfigFileKey,
+  isFlagInRelease,
+  tlsSections,
+} from '../../members/engine/etcd-flags.js';
 import { quoteValue } from '../../util/format.js';
 import { asRecord } from '../../util/input.js';
 import { didYouMean } from '../../util/nearest.js';

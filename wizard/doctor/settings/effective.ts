@@ -1,8 +1,8 @@
 // Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
 
 import { describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd-flags.js';
-import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
+import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.js';
 import { quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';

@@ -1,7 +1,7 @@
 // `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
 
-import type { EtcdVersion } from '../../engine/etcd-flags.js';
-import { isReleaseBefore } from '../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
 import {
   type DoctorCode,
   type DoctorFinding,

@@ -1,8 +1,8 @@
 // Which flags and values etcd accepts.
 
 import { cipherSuiteNames, describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../engine/etcd-flags.js';
-import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
+import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../members/engine/etcd-flags.js';
 import { didYouMean } from '../../util/nearest.js';
 import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
 import { type MemberUrl, parseUrl } from './member.js';

@@ -1,4 +1,4 @@
-import type { EtcdVersion } from '../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
 import type { DoctorFinding } from '../finding.js';
 import type { ProcessLaunch } from './sources/launch.js';
 

@@ -15,7 +15,7 @@ import {
   readRevocationList,
 } from '#pki';
 import { withRepairHints } from '../../certificates/verify/repair.js';
-import { isReleaseBefore } from '../../engine/etcd-flags.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
 import { isUnspecified } from '../../plan/address.js';
 import { isReadDenied } from '../../util/file-access.js';
 import { quoteValue } from '../../util/format.js';

@@ -1,6 +1,6 @@
 // Checks the pod that a member runs in.
 
-import { isReleaseBefore } from '../../engine/etcd-flags.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
 import { asRecord } from '../../util/input.js';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
 import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.js';

@@ -1,6 +1,6 @@
 // Misconfigurations with which a member starts, but is unprotected, unreachable, or fails after an upgrade.
 
-import { etcdFlags, isFlagInRelease } from '../../engine/etcd-flags.js';
+import { etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.js';
 import { isLoopback, isUnspecified } from '../../plan/address.js';
 import {
   type DoctorFinding,

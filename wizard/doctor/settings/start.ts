@@ -1,6 +1,6 @@
 // The combinations of settings with which etcd does not start: `Config.Validate`, its listeners and `VerifyBootstrap`.
 
-import { isReleaseBefore } from '../../engine/etcd-flags.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
 import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.js';
 import { doctorErrorFinding } from '../finding.js';
 import { isValidUrl } from './flag-values.js';

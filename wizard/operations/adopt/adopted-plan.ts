@@ -5,7 +5,6 @@ import type { MemberInfo } from '#cluster';
 import { type Certificate, keyTypeOf } from '#pki';
 import { toAccessDeclaration } from '../../access/export.js';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
-import { WizardError } from '../../errors/errors.js';
 import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
 import { validateKeyRange } from '../../plan/permissions.js';
 import {
@@ -20,6 +19,7 @@ import {
 } from '../../plan/plan.js';
 import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
 import { defaultPki, planVersion } from '../../plan/values.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { quoteValue } from '../../util/format.js';
 
 /** A member as the running cluster reports it. */

@@ -2,11 +2,11 @@
 
 import { type EtcdClient, hasCode } from '#cluster';
 import { rootSignInProbe } from '../../access/enable-auth.js';
+import { isDenial, membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.js';
+import { isRefuted } from '../../access/probes/verification.js';
 import { adoptedLogin } from '../../dir/admin-login.js';
-import { command } from '../../errors/hints.js';
-import { isDenial, membersWithoutClientCertificates, probeMembers } from '../../probes/members.js';
-import { isRefuted } from '../../probes/verification.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
+import { command } from '../../util/errors/hints.js';
 
 /**
  * What a client certificate achieves. `ignored` means that etcd does not treat its common name as a user name. `user`

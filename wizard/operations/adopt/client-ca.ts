@@ -3,19 +3,19 @@
 
 import { KeyObject } from 'node:crypto';
 import { type Certificate, isSignedBy, parseCertificates } from '#pki';
+import { isAdmitted } from '../../access/probes/admission.js';
+import { membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.js';
+import { confirmRevocations, expectRejection } from '../../access/probes/revocations.js';
+import { confirmed, isRefuted, membersOf, refuted } from '../../access/probes/verification.js';
 import type { SuppliedCa } from '../../certificates/ca.js';
-import { readAdminTls } from '../../client/client.js';
 import { requireAdoptedCa } from '../../dir/adopted-ca.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { withLock } from '../../dir/lock.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { isAdmitted } from '../../probes/admission.js';
-import { membersWithoutClientCertificates, probeMembers } from '../../probes/members.js';
-import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
-import { confirmed, isRefuted, membersOf, refuted } from '../../probes/verification.js';
+import { readAdminTls } from '../../members/client/client.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteValue } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { issueTemporaryClient } from './temporary-client.js';
 
 export const clientCaHint = (): string =>

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type ClientFiles, parseCertificate } from '#pki';
 import type { UsersAndRoles } from '../../access/users-and-roles.js';
 import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.js';
-import { usageError } from '../../errors/usage.js';
+import { usageError } from '../../util/errors/usage.js';
 
 const maxFileBytes = 1 << 20;
 const maxFilesPerFolder = 10_000;

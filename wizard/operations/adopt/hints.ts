@@ -1,8 +1,8 @@
 // Hints about what to do next with an adopted cluster. Pure.
 
 import type { KnownClient } from '../../dir/adoption.js';
-import { command } from '../../errors/hints.js';
 import type { Plan } from '../../plan/plan.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
 
 const maxNames = 10;

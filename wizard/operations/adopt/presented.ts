@@ -3,8 +3,8 @@
 
 import { createHash } from 'node:crypto';
 import { type LedgerEntry, readCertificates } from '#pki';
-import { type Endpoint, tlsHandshake } from '../../client/handshake.js';
 import { isAdopted } from '../../dir/adoption.js';
+import { type Endpoint, tlsHandshake } from '../../members/client/handshake.js';
 import { type Plan, peerEndpoint } from '../../plan/plan.js';
 
 export interface ObservedPort {

@@ -1,12 +1,12 @@
 import { type EtcdClient, formatHexId } from '#cluster';
-import { respondingMembers } from '../../client/survey.js';
 import { requireSameCa } from '../../dir/adopted-ca.js';
 import { recordAdoptedMembers } from '../../dir/adoption.js';
 import { withLock } from '../../dir/lock.js';
 import { editPlan } from '../../dir/plan-write.js';
-import { WizardError } from '../../errors/errors.js';
+import { respondingMembers } from '../../members/client/survey.js';
 import { withMember, withoutMember } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 export interface MemberChanges {
   readonly added: readonly string[];

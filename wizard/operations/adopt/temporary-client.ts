@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClientAuthority, generateKey, keyToPem, pemOf, privateMode } from '#pki';
 import type { SuppliedCa } from '../../certificates/ca.js';
-import type { Credentials } from '../../client/handshake.js';
-import { usageError } from '../../errors/usage.js';
+import type { Credentials } from '../../members/client/handshake.js';
 import { rootUserAndRole } from '../../plan/plan.js';
+import { usageError } from '../../util/errors/usage.js';
 
 const validity = { days: 1, minutes: 15 };
 

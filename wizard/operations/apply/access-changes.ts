@@ -8,7 +8,7 @@ import { formatPermissions } from '../../access/format-keys.js';
 import { type PasswordDifference, toPasswordChanges } from '../../access/passwords.js';
 import { formatRole, previewAccess } from '../../access/preview.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
-import { noPermissions } from '../../client/permissions.js';
+import { noPermissions } from '../../members/client/permissions.js';
 import type { Plan, PortalSettings } from '../../plan/plan.js';
 import { formatNames, quoteIfNeeded } from '../../util/format.js';
 import { automaticChange, type Change } from '../edits/change.js';

@@ -10,21 +10,21 @@ import {
   rootSignInProbe,
   settleAuth,
 } from '../../access/enable-auth.js';
+import { verifyGatewayNeedsPassword } from '../../access/probes/gateway-user.js';
+import { type Probe, probeMembers } from '../../access/probes/members.js';
+import { confirmed, type Verification } from '../../access/probes/verification.js';
 import { importCaHint } from '../../artifacts/missing-ca.js';
-import { servesKubernetes } from '../../client/client.js';
 import { usesAdoptedFiles } from '../../dir/admin-files.js';
 import { adoptedLogin } from '../../dir/admin-login.js';
 import { isAdopted, type KnownClient } from '../../dir/adoption.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { servesKubernetes } from '../../members/client/client.js';
+import type { Workspace } from '../../members/workspace.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { rootUserAndRole } from '../../plan/plan.js';
-import { verifyGatewayNeedsPassword } from '../../probes/gateway-user.js';
-import { type Probe, probeMembers } from '../../probes/members.js';
-import { confirmed, type Verification } from '../../probes/verification.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { watchAccess } from '../credentials/observe.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { existingClientProbe, selectByRead } from '../users/existing-clients.js';

@@ -2,18 +2,18 @@
 // the grants that were made directly in the store.
 
 import type { EtcdClient } from '#cluster';
+import { requireNoRefutation } from '../../access/probes/verification.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { computePendingSteps } from '../../artifacts/apply.js';
-import { verifyWrites } from '../../client/verify-writes.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { withPendingEdits } from '../../dir/plan-store.js';
 import { recordApplied } from '../../dir/record-write.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { requireNoRefutation } from '../../probes/verification.js';
-import type { Workspace } from '../../workspace.js';
-import { reopenWorkspace } from '../../workspace.js';
+import { verifyWrites } from '../../members/client/verify-writes.js';
+import type { Workspace } from '../../members/workspace.js';
+import { reopenWorkspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { printPendingAccess } from '../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { releaseHeldNames } from '../credentials/verify.js';

@@ -1,14 +1,14 @@
 // `quorate down MEMBER…`: stops some of the members on this machine, while the others keep serving.
 
 import { withLock } from '../../dir/lock.js';
-import { WizardError } from '../../errors/errors.js';
+import type { ObservedState } from '../../members/rollout/model.js';
+import { observeCluster } from '../../members/rollout/observe.js';
+import { canStop, hasQuorum } from '../../members/rollout/quorum.js';
+import { stopMembers } from '../../members/runtime/local/member-process.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Member } from '../../plan/plan.js';
-import type { ObservedState } from '../../rollout/model.js';
-import { observeCluster } from '../../rollout/observe.js';
-import { canStop, hasQuorum } from '../../rollout/quorum.js';
-import { stopMembers } from '../../runtime/local/member-process.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { describeQuorumNeed } from '../members/restart.js';
 
 /**

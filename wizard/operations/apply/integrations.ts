@@ -2,10 +2,10 @@
 // files, the upkeep timer and the administrators' copy of DIR.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { backupSettings } from '../../plan/plan.js';
+import { command } from '../../util/errors/hints.js';
 import { pluralize } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, manualChange } from '../edits/change.js';
 import { uploadToControlPlane } from '../kubernetes/bundles.js';

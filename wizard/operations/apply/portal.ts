@@ -6,12 +6,12 @@ import { findExistingPortalFolder } from '../../access/records/existing-portal.j
 import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import { portalFolder } from '../../dir/layout.js';
+import { installerHint } from '../../members/runtime/installer-hints.js';
+import { resolveHost } from '../../members/runtime/ssh/survey.js';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
-import { installerHint } from '../../runtime/installer-hints.js';
-import { resolveHost } from '../../runtime/ssh/survey.js';
-import { isOwnHost } from '../../runtime/ssh/this-machine.js';
-import type { Workspace } from '../../workspace.js';
 import type { Change } from '../edits/change.js';
 import { automaticChange, manualChange } from '../edits/change.js';
 import {

@@ -1,8 +1,8 @@
+import { refuseReadmission } from '../../access/probes/readmission.js';
 import { readRoster } from '../../access/records/roster.js';
 import { readAppliedPlan } from '../../dir/plan-store.js';
+import type { Workspace } from '../../members/workspace.js';
 import { usersOf } from '../../plan/plan.js';
-import { refuseReadmission } from '../../probes/readmission.js';
-import type { Workspace } from '../../workspace.js';
 import { observeStore } from '../credentials/observe.js';
 import { inheritedRolesError, usersWithFirstKit } from '../users/reused-names.js';
 

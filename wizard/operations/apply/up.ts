@@ -2,14 +2,14 @@
 
 import { gitExposureWarning, protectFromGit } from '../../dir/gitignore.js';
 import type { Session } from '../../dir/session.js';
-import { command } from '../../errors/hints.js';
+import type { UpOptions } from '../../members/runtime/local/checks.js';
+import type { StartedMember } from '../../members/runtime/local/member-process.js';
+import { stopAllMembers } from '../../members/runtime/local/member-process.js';
+import { describeOrphans, findOrphans } from '../../members/runtime/local/orphans.js';
+import type { MemberFault } from '../../members/runtime/runtime.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Plan } from '../../plan/plan.js';
-import type { UpOptions } from '../../runtime/local/checks.js';
-import type { StartedMember } from '../../runtime/local/member-process.js';
-import { stopAllMembers } from '../../runtime/local/member-process.js';
-import { describeOrphans, findOrphans } from '../../runtime/local/orphans.js';
-import type { MemberFault } from '../../runtime/runtime.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { printPendingAccess } from '../credentials/pending-access.js';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
 import { stopBackgroundPortal } from '../portal/background.js';

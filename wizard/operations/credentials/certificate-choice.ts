@@ -11,10 +11,10 @@ import { findCertificatesForKeys, findSameKeyCertificates, selectLedgerEntries }
 import { currentAdoptedUsers } from '../../dir/adoption.js';
 import { withDirLedgers } from '../../dir/authority.js';
 import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { usersOf } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
 import type { CertificateSelection } from './end.js';
 import { findLeakedPasswords } from './end.js';

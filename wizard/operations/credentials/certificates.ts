@@ -11,11 +11,11 @@ import {
 import { isAdopted } from '../../dir/adoption.js';
 import { withDirLedger, withDirLedgers } from '../../dir/authority.js';
 import { kitFiles, pkiFolder } from '../../dir/layout.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.js';
 import type { Plan } from '../../plan/plan.js';
 import { findProfile } from '../../plan/profiles.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile. The

@@ -1,10 +1,10 @@
 // Restarts the members of etcd after access has ended, because nothing else closes their connections and watches.
 
-import { locateUnplannedMembers } from '../../client/unplanned-members.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { locateUnplannedMembers } from '../../members/client/unplanned-members.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { automaticChange, type Change, manualChange } from '../edits/change.js';
 import {
   confirmRejectionsBeforeRestart,
@@ -51,7 +51,7 @@ async function restartIfConfirmed(workspace: Workspace, open: readonly OpenConne
     !(await confirm(`etcd keeps serving the open connections of ${users}. Restart the members to close them, ${how}?`))
   )
     return 'the restart was not confirmed';
-  if (!(await (await import('../../rollout/deliver.js')).restartMembers(workspace)))
+  if (!(await (await import('../../members/rollout/deliver.js')).restartMembers(workspace)))
     return 'not every member could be restarted';
   return (await locateUnplannedMembers(workspace))?.length === 0 ? undefined : 'the plan lacks a member';
 }
@@ -72,7 +72,7 @@ export async function closeOpenConnections(workspace: Workspace, { restart, sinc
   const { report } = workspace;
   const restarts = restart !== false;
   if (restarts) {
-    await (await import('../../rollout/deliver.js')).resumeRestart(workspace);
+    await (await import('../../members/rollout/deliver.js')).resumeRestart(workspace);
     await confirmRejectionsBeforeRestart(workspace);
   }
   const open = await observeOpenConnections(workspace, { isDeliberate: true, since });

@@ -7,7 +7,7 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
 import type { RemovedUser } from '../../access/records/roster.js';
 import { type AccessUpdate, type AppliedUpdate, syncAccess } from '../../access/sync.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 
 /** Updates the store's users and roles that `filter` selects, and records the result in the access history. */
 export const syncAccessFromDir = async (

@@ -1,5 +1,7 @@
 // Lists everything that a user can authenticate with or obtain a certificate with.
 
+import { isAccepted } from '../../access/probes/revocations.js';
+import { membersOf, type Verification } from '../../access/probes/verification.js';
 import { isPending } from '../../access/records/decisions.js';
 import { certificateDeviceId, type Device } from '../../access/records/devices.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
@@ -8,12 +10,10 @@ import { readRoster } from '../../access/records/roster.js';
 import type { PortalView } from '../../access/records/synchronize.js';
 import { needsCaImport } from '../../artifacts/missing-ca.js';
 import { withDirLedgers } from '../../dir/authority.js';
+import type { Workspace } from '../../members/workspace.js';
 import { certificateOwner } from '../../plan/gateway-certificate.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import { isAccepted } from '../../probes/revocations.js';
-import { membersOf, type Verification } from '../../probes/verification.js';
 import { formatTimestamp, quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from './certificates.js';
 import { type OpenConnections, observeOpenConnections } from './connections.js';
 import { observeStore } from './observe.js';

@@ -1,12 +1,12 @@
 // Reads from etcd's metrics when a member has started, and whether it serves watches.
 
-import { acceptsConnections } from '../../client/health.js';
-import type { TlsCredentials } from '../../client/pages.js';
-import { locateUnplannedMembers } from '../../client/unplanned-members.js';
-import { rootTls } from '../../client/versions.js';
 import { scrapeMetrics } from '../../doctor/metrics.js';
+import { acceptsConnections } from '../../members/client/health.js';
+import type { TlsCredentials } from '../../members/client/pages.js';
+import { locateUnplannedMembers } from '../../members/client/unplanned-members.js';
+import { rootTls } from '../../members/client/versions.js';
+import type { Workspace } from '../../members/workspace.js';
 import { clientUrl, type Member } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 
 /** The error in a process's start time. It is computed from the boot time, which Linux rounds down to a second. */
 const startTimeErrorSeconds = 1;

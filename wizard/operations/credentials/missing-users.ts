@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import { usersMissingFromPlan } from '../../access/records/roster.js';
 import { amendRecord } from '../../dir/record-write.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { withoutUser } from '../../plan/edit-text.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { endCredentials } from './end.js';
 import { printRevokedUsers } from './reconcile-report.js';
 import { reportWhatStillWorks } from './report.js';

@@ -6,10 +6,10 @@ import { isFromAccessRequest } from '../../access/records/people.js';
 import { predatesRemoval } from '../../access/records/revocations.js';
 import { recordedRoster } from '../../access/records/roster.js';
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
 import { confusableSkeleton } from '../../plan/look-alikes.js';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 
 type Owner = 'sign-in' | 'request';
 

@@ -1,8 +1,8 @@
 // Probes that test whether a new password works and whether the old password is rejected.
 
 import { hasCode } from '#cluster';
-import type { Probe, ProbedMember } from '../../probes/members.js';
-import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
+import type { Probe, ProbedMember } from '../../access/probes/members.js';
+import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.js';
 import { quoteIfNeeded } from '../../util/format.js';
 
 type Outcomes = Readonly<Record<'accepted' | 'rejected', Outcome>>;

@@ -1,9 +1,9 @@
 import { computeDrift, readLiveAccess } from '../../access/drift.js';
 import type { UserOrRoleChange } from '../../access/preview.js';
 import { userFindings } from '../../doctor/access.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 
 // Reports pending access changes. Passwords are not compared, because the store takes 0.1 s to check each one.
 

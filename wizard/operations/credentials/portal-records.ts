@@ -2,9 +2,9 @@
 
 import type { PortalView } from '../../access/records/synchronize.js';
 import { readRestoreHistory } from '../../dir/restore-history.js';
-import { command } from '../../errors/hints.js';
-import { leaveStep } from '../../errors/work.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
+import { command } from '../../util/errors/hints.js';
+import { leaveStep } from '../../util/errors/work.js';
 
 /** Leaves a step if the journal was not read, and may have certificates of these users. */
 export async function checkPortalRecords(

@@ -1,9 +1,9 @@
+import { expectRejection } from '../../access/probes/revocations.js';
 import { withLock } from '../../dir/lock.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { usersOf } from '../../plan/plan.js';
-import { expectRejection } from '../../probes/revocations.js';
+import { command } from '../../util/errors/hints.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { reportCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
 import { revokedCertificatesOf } from './certificates.js';
 import { recordAdoptedRemovals } from './end.js';

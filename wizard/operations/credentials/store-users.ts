@@ -2,10 +2,10 @@ import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { deleteEndDates } from '../../access/end-dates.js';
 import { deleteUser } from '../../access/reconcile.js';
 import { deletePortalUserRecord } from '../../access/records/people.js';
-import { withRootClient } from '../../client/client.js';
-import { WizardError } from '../../errors/errors.js';
+import { withRootClient } from '../../members/client/client.js';
+import type { Workspace } from '../../members/workspace.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 const timeoutMs = 10_000;
 

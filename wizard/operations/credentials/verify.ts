@@ -1,14 +1,14 @@
 // Verifies at every member that the credentials which `endCredentials` ended no longer work.
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Probe } from '../../access/probes/members.js';
+import { confirmRevocations } from '../../access/probes/revocations.js';
+import { unverified, type Verification } from '../../access/probes/verification.js';
 import { readRemovals } from '../../access/records/held-names.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { withLock } from '../../dir/lock.js';
 import type { UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.js';
-import type { Probe } from '../../probes/members.js';
-import { confirmRevocations } from '../../probes/revocations.js';
-import { unverified, type Verification } from '../../probes/verification.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { EndedCredentials } from './end.js';
 
 /**

@@ -1,17 +1,13 @@
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
 import { writeWithheldKits } from '../../artifacts/release-kits.js';
-import { matchMembers } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { forgetAuth, recordInstallersWithAuth } from '../../dir/auth-state.js';
 import { forgetRun } from '../../dir/has-run.js';
 import { withLock } from '../../dir/lock.js';
-import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { usageError } from '../../errors/usage.js';
-import type { InstallerRelease, Release, ReleaseOptions } from '../../packaging/release.js';
-import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
+import { matchMembers } from '../../members/client/member-match.js';
+import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../members/engine/flawed-etcd.js';
+import type { InstallerRelease, Release, ReleaseOptions } from '../../members/packaging/release.js';
 import {
   blockedSteps,
   incompleteRolloutError,
@@ -19,17 +15,21 @@ import {
   type RolloutOptions,
   retryHint,
   rollOut,
-} from '../../rollout/rollout.js';
-import { type ChangeScope, changeScopes } from '../../runtime/driver.js';
-import { firstDataPacker, needsFirstData, requireInstallers } from '../../runtime/first-data.js';
-import { writeInstaller } from '../../runtime/hosts/installer.js';
-import { advanceLineage } from '../../runtime/hosts/lineage.js';
-import { type UninstallPrompts, uninstallMembers } from '../../runtime/hosts/remove.js';
-import { findDropIns } from '../../runtime/hosts/tree.js';
-import { releaseCallbacks } from '../../runtime/planned-release.js';
-import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import { recordInstaller } from '../../runtime/written-installers.js';
-import type { Workspace } from '../../workspace.js';
+} from '../../members/rollout/rollout.js';
+import { type ChangeScope, changeScopes } from '../../members/runtime/driver.js';
+import { firstDataPacker, needsFirstData, requireInstallers } from '../../members/runtime/first-data.js';
+import { writeInstaller } from '../../members/runtime/hosts/installer.js';
+import { advanceLineage } from '../../members/runtime/hosts/lineage.js';
+import { type UninstallPrompts, uninstallMembers } from '../../members/runtime/hosts/remove.js';
+import { findDropIns } from '../../members/runtime/hosts/tree.js';
+import { releaseCallbacks } from '../../members/runtime/planned-release.js';
+import { withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
+import { recordInstaller } from '../../members/runtime/written-installers.js';
+import type { Workspace } from '../../members/workspace.js';
+import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import { usageError } from '../../util/errors/usage.js';
 import { findAddedMembers, withoutMembers } from '../member-state/added.js';
 import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';

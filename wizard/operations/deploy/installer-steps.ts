@@ -1,8 +1,8 @@
 // Supplies the hints about what to do before and after running an installer.
 
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Member, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { observeLiveMembers } from '../member-state/live.js';
 
 /**

@@ -1,13 +1,13 @@
 // Prepares a running cluster for installers with the next minor version of etcd.
 
-import { withRootClient } from '../../client/client.js';
+import { withRootClient } from '../../members/client/client.js';
+import { stepTexts } from '../../members/rollout/describe.js';
+import { preparations } from '../../members/rollout/preparation.js';
+import type { MinorChange } from '../../members/runtime/driver.js';
+import { checkStarts, requireStartable } from '../../members/runtime/start-preflight.js';
+import type { Workspace } from '../../members/workspace.js';
 import { quorumSize } from '../../plan/plan.js';
-import { stepTexts } from '../../rollout/describe.js';
-import { preparations } from '../../rollout/preparation.js';
-import type { MinorChange } from '../../runtime/driver.js';
-import { checkStarts, requireStartable } from '../../runtime/start-preflight.js';
 import { formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
 import { observeLiveMembers } from '../member-state/live.js';
 

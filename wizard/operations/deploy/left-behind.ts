@@ -1,10 +1,10 @@
-import { listEntryOf } from '../../client/member-match.js';
-import type { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { listEntryOf } from '../../members/client/member-match.js';
+import type { PreflightDetails } from '../../members/runtime/hosts/preflight.js';
+import type { Workspace } from '../../members/workspace.js';
 import { canonicalHost, hostOfUrl } from '../../plan/address.js';
 import { hasPeerNetwork } from '../../plan/plan.js';
-import type { PreflightDetails } from '../../runtime/hosts/preflight.js';
-import type { Workspace } from '../../workspace.js';
+import type { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { type Change, refusedChange } from '../edits/change.js';
 import type { LiveMembers } from '../member-state/live.js';
 

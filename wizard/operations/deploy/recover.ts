@@ -10,15 +10,15 @@ import {
   serialsNotRevokedInDir,
 } from '../../dir/authority-history.js';
 import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
+import { readInstalledCrl, throwConflicts } from '../../members/runtime/hosts/conflicts.js';
+import { addDeployedMembers } from '../../members/runtime/hosts/deployed.js';
+import type { IdentifiedHost } from '../../members/runtime/hosts/generations.js';
+import { identifyHosts, recordGeneration } from '../../members/runtime/hosts/generations.js';
+import { inheritGenerations } from '../../members/runtime/hosts/lineage.js';
+import { withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
+import type { Workspace } from '../../members/workspace.js';
 import { usersOf } from '../../plan/plan.js';
-import { readInstalledCrl, throwConflicts } from '../../runtime/hosts/conflicts.js';
-import { addDeployedMembers } from '../../runtime/hosts/deployed.js';
-import type { IdentifiedHost } from '../../runtime/hosts/generations.js';
-import { identifyHosts, recordGeneration } from '../../runtime/hosts/generations.js';
-import { inheritGenerations } from '../../runtime/hosts/lineage.js';
-import { withSshPool } from '../../runtime/ssh/ssh-pool.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { supersedeHostDirCopies } from '../sharing/share.js';
 
 const identify = (workspace: Workspace) =>

@@ -4,10 +4,10 @@
 import { join } from 'node:path';
 import { appliedPlanFile } from '../../dir/layout.js';
 import { readAppliedPlan } from '../../dir/plan-store.js';
+import { otherAccountHint } from '../../members/runtime/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { isFilesOnly } from '../../plan/plan.js';
 import { accountField, formatAccount, serviceAccount } from '../../plan/service-account.js';
-import { otherAccountHint } from '../../runtime/hints.js';
-import type { Workspace } from '../../workspace.js';
 import { observeLiveMembers } from '../member-state/live.js';
 import { type Change, refusedChange } from './change.js';
 

@@ -8,9 +8,9 @@ import { hasOwnRoot } from '../../certificates/ca-checks.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { pkiFolder } from '../../dir/layout.js';
 import { readRotationStage } from '../../dir/rotation-stage.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Plan } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import type { Change } from './change.js';
 import { manualChange, refusedChange } from './change.js';
 

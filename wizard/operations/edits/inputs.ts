@@ -11,10 +11,10 @@ import { checkKeyPair } from '../../artifacts/kinds/copy.js';
 import { requirePeerDomainKept } from '../../artifacts/members.js';
 import { readPortalFile } from '../../artifacts/portal.js';
 import { pkiFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import type { Change } from './change.js';
 import { refusedChange } from './change.js';
 

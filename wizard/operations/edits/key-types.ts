@@ -6,11 +6,11 @@ import { hasOwnRoot } from '../../certificates/ca-checks.js';
 import { withDirLedgers } from '../../dir/authority.js';
 import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../dir/layout.js';
 import { readRotationStage } from '../../dir/rotation-stage.js';
-import { command, renderCommand } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { worksWithKey } from '../../plan/cipher-suites.js';
 import { kitUsersOf, type Plan } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
+import { command, renderCommand } from '../../util/errors/hints.js';
 import type { Change } from './change.js';
 import { manualChange, refusedChange } from './change.js';
 

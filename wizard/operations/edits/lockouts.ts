@@ -3,15 +3,15 @@
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
-import { listEntryOf } from '../../client/member-match.js';
 import { adoptedMembers } from '../../dir/adoption.js';
 import { memberFiles, memberFolder } from '../../dir/layout.js';
 import { readAppliedMember } from '../../dir/plan-store.js';
+import { listEntryOf } from '../../members/client/member-match.js';
+import type { Workspace } from '../../members/workspace.js';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
 import { hasRun } from '../member-state/has-run.js';
 import type { LiveMembers } from '../member-state/live.js';
 import { observeLiveMembers } from '../member-state/live.js';

@@ -2,8 +2,8 @@
 
 import { type Certificate, isRoot } from '#pki';
 import { hasKeyOf, listedCas, memberTrustOf, readInheritedRoots, readWrittenCas } from '../../dir/trusted-cas.js';
+import type { Workspace } from '../../members/workspace.js';
 import { escapeInvisible, formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { automaticChange, type Change } from './change.js';
 
 const subject = 'CAs that members trust';

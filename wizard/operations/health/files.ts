@@ -11,8 +11,8 @@ import {
   doctorInfoFinding,
   doctorWarningFinding,
 } from '../../doctor/finding.js';
+import type { Workspace } from '../../members/workspace.js';
 import { pluralize } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 
 export interface FileDrift {
   /** The steps that `quorate apply` would take, except those that are needed only because DIR was moved. */

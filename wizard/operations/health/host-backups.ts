@@ -1,10 +1,10 @@
 // Works out which backups the hosts have, from their upkeep reports and from which members respond. Pure.
 
 import { posix } from 'node:path';
-import { snapshotName } from '../../client/snapshot-save.js';
-import { lastBackupTime, type UpkeepReport } from '../../client/upkeep-reports.js';
-import { confirmed, type Outcome, unverified } from '../../probes/verification.js';
-import type { HostUpkeepSettings } from '../../runtime/host-upkeep.js';
+import { confirmed, type Outcome, unverified } from '../../access/probes/verification.js';
+import { snapshotName } from '../../members/client/snapshot-save.js';
+import { lastBackupTime, type UpkeepReport } from '../../members/client/upkeep-reports.js';
+import type { HostUpkeepSettings } from '../../members/runtime/host-upkeep.js';
 import type { MemberReport, StatusReport } from './report.js';
 
 type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;

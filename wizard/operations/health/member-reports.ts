@@ -2,11 +2,11 @@
 
 import type { MemberStatus } from '#cluster';
 import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
-import { alarmKinds } from '../../client/maintenance.js';
-import { isLeader, isReachable, requestStatus } from '../../client/survey.js';
-import { reasonOfFailure } from '../../probes/members.js';
-import { upCommandLine } from '../../runtime/hints.js';
-import type { Workspace } from '../../workspace.js';
+import { reasonOfFailure } from '../../access/probes/members.js';
+import { alarmKinds } from '../../members/client/maintenance.js';
+import { isLeader, isReachable, requestStatus } from '../../members/client/survey.js';
+import { upCommandLine } from '../../members/runtime/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { compareMemberViews } from './agreement.js';
 import type { MemberReport } from './report.js';
 import { hasStatus, isServing, isWell } from './report.js';

@@ -9,9 +9,9 @@ import {
   doctorInfoFinding,
   doctorWarningFinding,
 } from '../../doctor/finding.js';
-import { type Hint, type NextStep, renderCommand } from '../../errors/hints.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import { isFilesOnly, type Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { type Hint, type NextStep, renderCommand } from '../../util/errors/hints.js';
 import { unplannedMembersHint } from '../member-state/unplanned.js';
 import { type Health, ifReadable } from './health.js';
 import type { MemberReport } from './report.js';

@@ -33,12 +33,12 @@ import { readKnownChains } from '../../dir/authority-history.js';
 import { issuedFolder, kitFiles } from '../../dir/layout.js';
 import { withDirOwnership } from '../../dir/ownership.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
-import { command, renderHint, withDir } from '../../errors/hints.js';
+import { commonLayout } from '../../members/runtime/host-layout.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import { urlHost } from '../../plan/address.js';
 import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
-import { commonLayout } from '../../runtime/host-layout.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command, renderHint, withDir } from '../../util/errors/hints.js';
 import { startPortalHint } from './services.js';
 
 // Files for Prometheus and Grafana.

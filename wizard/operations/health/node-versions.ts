@@ -1,11 +1,15 @@
 // Reports an outdated Node.js in the releases on servers, which the servers' own updates do not cover. Pure.
 
 import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
-import { command, type Hint } from '../../errors/hints.js';
-import { defaultNodeVersion, describeUnpatchedNode, isKnownPatchedNode } from '../../packaging/node-versions.js';
+import {
+  defaultNodeVersion,
+  describeUnpatchedNode,
+  isKnownPatchedNode,
+} from '../../members/packaging/node-versions.js';
+import { installerHint } from '../../members/runtime/installer-hints.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import { isFilesOnly } from '../../plan/plan.js';
-import { installerHint } from '../../runtime/installer-hints.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { command, type Hint } from '../../util/errors/hints.js';
 import { type Health, ifReadable } from './health.js';
 
 /**

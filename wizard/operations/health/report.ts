@@ -1,11 +1,11 @@
 // The state of members and certificates, as `status --json` prints it.
 
 import type { ConnectionFailure, RaisedAlarm } from '#cluster';
+import type { Outcome } from '../../access/probes/verification.js';
 import type { InventoryEntry } from '../../certificates/due.js';
 import { dueTime, parseValidity } from '../../certificates/due.js';
+import type { StopReason } from '../../members/runtime/runtime.js';
 import type { EngineName } from '../../plan/plan.js';
-import type { Outcome } from '../../probes/verification.js';
-import type { StopReason } from '../../runtime/runtime.js';
 import { pluralize } from '../../util/format.js';
 
 export interface MemberReport {

@@ -1,7 +1,7 @@
 // Revocations that a member does not enforce. Pure.
 
+import { summarizeVerifications, type Verification } from '../../access/probes/verification.js';
 import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding } from '../../doctor/finding.js';
-import { summarizeVerifications, type Verification } from '../../probes/verification.js';
 import { type Health, ifReadable } from './health.js';
 
 const code = 'revocation-not-enforced';

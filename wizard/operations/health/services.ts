@@ -4,13 +4,13 @@ import { PkiError } from '#pki';
 import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
 import type { Session } from '../../dir/session.js';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.js';
-import { WizardError } from '../../errors/errors.js';
-import { command, type Hint } from '../../errors/hints.js';
+import { installerHint } from '../../members/runtime/installer-hints.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import type { Plan } from '../../plan/plan.js';
 import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
-import { installerHint } from '../../runtime/installer-hints.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command, type Hint } from '../../util/errors/hints.js';
 import { portalPlacementAdvice } from '../portal/placement.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 

@@ -3,9 +3,9 @@
 import { basename } from 'node:path';
 import { upkeepFiles } from '../../dir/layout.js';
 import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import { command } from '../../errors/hints.js';
+import { commonLayout } from '../../members/runtime/host-layout.js';
 import { backupSettings } from '../../plan/plan.js';
-import { commonLayout } from '../../runtime/host-layout.js';
+import { command } from '../../util/errors/hints.js';
 import { escapeInvisible, pluralize } from '../../util/format.js';
 import { type Health, ifReadable } from './health.js';
 import type { CertificateReport, HostBackupReport, StatusReport } from './report.js';

@@ -1,7 +1,7 @@
 // Reports the problems of etcd's versions. Pure.
 
 import { applyLive, type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import { unfinishedByHand, type VersionProblem } from '../../engine/version-comparison.js';
+import { unfinishedByHand, type VersionProblem } from '../../members/engine/version-comparison.js';
 import type { Health } from './health.js';
 
 function toFinding({ kind, where, what, hint, isSolved }: VersionProblem, { manager }: Health): DoctorFinding {

@@ -13,10 +13,10 @@ import {
   outdatedControlPlaneHosts,
 } from '../../dir/control-plane.js';
 import { kubeadmFolder, manifestFolder } from '../../dir/layout.js';
-import { command } from '../../errors/hints.js';
-import { leaveStep } from '../../errors/work.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Plan } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
+import { leaveStep } from '../../util/errors/work.js';
 
 export function copyToControlPlaneHint(plan: Plan, dir: string): string {
   const folder = controlPlaneFolder(plan);
@@ -44,7 +44,7 @@ export async function uploadToControlPlane(workspace: Workspace, hosts: readonly
     report.say(
       `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartApiServerHint}`,
     );
-  if (failures.length > 0) throw (await import('../../runtime/ssh/connect.js')).unusableHostsError(failures);
+  if (failures.length > 0) throw (await import('../../members/runtime/ssh/connect.js')).unusableHostsError(failures);
 }
 
 interface BundleState {

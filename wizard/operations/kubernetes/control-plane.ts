@@ -11,13 +11,13 @@ import {
 } from '../../dir/control-plane.js';
 import { kubeadmFolder } from '../../dir/layout.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
+import { asHostError } from '../../members/runtime/ssh/connect.js';
+import { openRootShell, readHostFiles, writeHostFiles } from '../../members/runtime/ssh/root-shell.js';
+import type { Workspace } from '../../members/workspace.js';
+import { reopenWorkspace } from '../../members/workspace.js';
 import { apiServerUser } from '../../plan/applications.js';
 import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { asHostError } from '../../runtime/ssh/connect.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../../runtime/ssh/root-shell.js';
-import type { Workspace } from '../../workspace.js';
-import { reopenWorkspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { addUsers } from '../users/add.js';
 import type { WrittenDecision } from '../users/commit.js';
 

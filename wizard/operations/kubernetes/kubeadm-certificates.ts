@@ -18,10 +18,10 @@ import { fetchServedCertificates } from '../../certificates/inventory/served.js'
 import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.js';
 import { withDirAuthority } from '../../dir/authority.js';
 import { pkiFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
+import { openRootShell, writeHostFiles } from '../../members/runtime/ssh/root-shell.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Member } from '../../plan/plan.js';
-import { openRootShell, writeHostFiles } from '../../runtime/ssh/root-shell.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 export interface RenewedHostCertificate {
   /** The certificate's name, in the form `MEMBER/PROFILE`. */

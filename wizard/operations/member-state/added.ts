@@ -1,14 +1,14 @@
 // Members that were added to the plan of a cluster that exists already.
 
-import { matchMembers } from '../../client/member-match.js';
 import { recordJoinedMembers, withJoinedMembers } from '../../dir/joined-members.js';
 import { isReplacingData } from '../../dir/staged-data.js';
-import { command } from '../../errors/hints.js';
+import { matchMembers } from '../../members/client/member-match.js';
+import { hasMemberTree } from '../../members/runtime/written.js';
+import type { Workspace } from '../../members/workspace.js';
+import { openWorkspace } from '../../members/workspace.js';
 import type { Member, Plan } from '../../plan/plan.js';
-import { hasMemberTree } from '../../runtime/written.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import type { LiveMembers } from './live.js';
 import { observeLiveMembers } from './live.js';
 

@@ -1,6 +1,6 @@
 import { isRunRecorded } from '../../dir/has-run.js';
-import { findWrittenInstallers } from '../../runtime/written-installers.js';
-import type { Workspace } from '../../workspace.js';
+import { findWrittenInstallers } from '../../members/runtime/written-installers.js';
+import type { Workspace } from '../../members/workspace.js';
 import { isAnyReachable, type LiveMembers } from './live.js';
 
 /** Whether DIR records that the cluster has run, in which case a lack of responses means an outage. */

@@ -1,6 +1,7 @@
 // Asks each member of the plan which cluster it is in.
 
 import type { MemberInfo } from '#cluster';
+import { readAppliedMember } from '../../dir/plan-store.js';
 import {
   clusterListOf,
   hasResponded,
@@ -9,14 +10,13 @@ import {
   type RespondingMember,
   serves,
   surveyMember,
-} from '../../client/survey.js';
-import { readAppliedMember } from '../../dir/plan-store.js';
-import { WizardError } from '../../errors/errors.js';
+} from '../../members/client/survey.js';
+import { allowTunnels } from '../../members/runtime/runtimes.js';
+import { openWorkspace, type Workspace } from '../../members/workspace.js';
 import type { Member } from '../../plan/plan.js';
 import { clientUrl } from '../../plan/plan.js';
-import { allowTunnels } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 /** A member's response, or the reason why no request could be sent. */
 type MemberOutcome = MemberResponse | { readonly member: Member; readonly error: WizardError };

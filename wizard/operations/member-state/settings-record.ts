@@ -8,11 +8,11 @@ import { readTextIfPresent } from '#pki';
 import type { ApplyStep } from '../../artifacts/apply.js';
 import { manifestFolder, memberFiles } from '../../dir/layout.js';
 import { StateSection } from '../../dir/state.js';
+import type { RuntimeFile } from '../../members/runtime/runtime-file.js';
+import { stripComments, stripInitialCluster, stripVolumeClaims } from '../../members/runtime/settings-text.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Member, serviceName } from '../../plan/plan.js';
-import type { RuntimeFile } from '../../runtime/runtime-file.js';
-import { stripComments, stripInitialCluster, stripVolumeClaims } from '../../runtime/settings-text.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
 
 /** When each member's settings in DIR last changed, in Unix seconds. */
 const changeTimes = new StateSection('settingsChangedAt', z.record(z.string(), z.number()));

@@ -1,15 +1,15 @@
 // Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
 
 import type { EtcdClient, MemberInfo } from '#cluster';
-import { acceptsConnections } from '../../client/health.js';
-import { matchMembers } from '../../client/member-match.js';
-import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../client/survey.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { acceptsConnections } from '../../members/client/health.js';
+import { matchMembers } from '../../members/client/member-match.js';
+import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../members/client/survey.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
 import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
 import type { Plan } from '../../plan/plan.js';
-import { runtimeFor } from '../../runtime/runtimes.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 
 export interface MemberDifferences {
   /** The members of the cluster that the plan lacks, except those that never started. */

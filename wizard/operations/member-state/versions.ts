@@ -1,8 +1,8 @@
-import type { RespondingMember } from '../../client/survey.js';
-import { compareVersions, type VersionComparison } from '../../engine/version-comparison.js';
-import { gatherVersions, type InstalledVersions } from '../../runtime/member-versions.js';
+import type { RespondingMember } from '../../members/client/survey.js';
+import { compareVersions, type VersionComparison } from '../../members/engine/version-comparison.js';
+import { gatherVersions, type InstalledVersions } from '../../members/runtime/member-versions.js';
+import type { Workspace } from '../../members/workspace.js';
 import { combineSignals } from '../../util/combine-signals.js';
-import type { Workspace } from '../../workspace.js';
 
 /** A report does not wait longer for logins, because a firewall may drop them. */
 const loginTimeoutMs = 5_000;

@@ -1,16 +1,16 @@
 // `quorate restart`: a rolling restart that applies no edit of the plan.
 
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import type { ObservedState } from '../../members/rollout/model.js';
+import { observeCluster } from '../../members/rollout/observe.js';
+import { canRestart, hasQuorum } from '../../members/rollout/quorum.js';
+import { type PlannedRollout, rollOut, startsMember } from '../../members/rollout/rollout.js';
+import type { ChangeScope, MinorChange } from '../../members/runtime/driver.js';
+import { votersForRestart } from '../../members/runtime/restart-quorum.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Member, quorumSize } from '../../plan/plan.js';
-import type { ObservedState } from '../../rollout/model.js';
-import { observeCluster } from '../../rollout/observe.js';
-import { canRestart, hasQuorum } from '../../rollout/quorum.js';
-import { type PlannedRollout, rollOut, startsMember } from '../../rollout/rollout.js';
-import type { ChangeScope, MinorChange } from '../../runtime/driver.js';
-import { votersForRestart } from '../../runtime/restart-quorum.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { formatNames, pluralize } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 
 /**
  * The only scope that a restart applies. Renewed certificates and revocations reach the members, as with any command.

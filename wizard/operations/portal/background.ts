@@ -10,10 +10,10 @@ import { portalFolder, runFolder } from '../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
 import { readProcessRecord } from '../../dir/process-records.js';
-import { WizardError } from '../../errors/errors.js';
-import { spawnDetached, stopProcess } from '../../runtime/processes.js';
+import { spawnDetached, stopProcess } from '../../members/runtime/processes.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { mainScriptPath } from '../../version.js';
-import type { Workspace } from '../../workspace.js';
 
 const startTimeoutMs = 30_000;
 const pollMs = 200;

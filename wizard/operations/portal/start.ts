@@ -3,12 +3,12 @@
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { withLock } from '../../dir/lock.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
+import { rolloutLines } from '../../members/rollout/describe.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { PortalSettings } from '../../plan/plan.js';
 import { portalUrl } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
-import { rolloutLines } from '../../rollout/describe.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { startPortalUnit } from '../deploy/hosts.js';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
 import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';

@@ -1,9 +1,9 @@
 import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
 import { synchronizePortal } from '../../access/records/synchronize.js';
 import { readPortalFile } from '../../artifacts/portal.js';
+import type { Workspace } from '../../members/workspace.js';
 import { hostOfUrl, isLoopback } from '../../plan/address.js';
 import { type Plan, type PortalSettings, portalUrl } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
 
 /**

@@ -3,8 +3,8 @@
 // Neither names nor revisions are enough: an isolated member or a replaced cluster saves old data under new names, and
 // a restore lowers the revision on purpose.
 
-import type { BackupStamp } from '../../client/backup-stamp.js';
 import type { PastRestore } from '../../dir/restore-history.js';
+import type { BackupStamp } from '../../members/client/backup-stamp.js';
 import { isInFuture } from '../../util/clock-skew.js';
 
 export interface BackupFacts {

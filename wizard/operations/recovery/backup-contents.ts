@@ -5,15 +5,15 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { readSnapshotRange } from '#cluster/snapshots';
 import { ensureFolder, privateMode } from '#pki';
-import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
-import { snapshotTime } from '../../client/snapshot-save.js';
-import { clusterUpkeepPrefix, upkeepPrefix } from '../../client/upkeep-reports.js';
 import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
 import { runFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
-import { usageError } from '../../errors/usage.js';
-import { type AgeIdentity, decryptStream } from '../../packaging/age.js';
-import type { Workspace } from '../../workspace.js';
+import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.js';
+import { snapshotTime } from '../../members/client/snapshot-save.js';
+import { clusterUpkeepPrefix, upkeepPrefix } from '../../members/client/upkeep-reports.js';
+import { type AgeIdentity, decryptStream } from '../../members/packaging/age.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { usageError } from '../../util/errors/usage.js';
 
 interface BackupContents {
   /** The path of the plain snapshot: the backup itself, or a decrypted copy that the next `readBackup` overwrites. */

@@ -5,17 +5,17 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { readSnapshotRange } from '#cluster/snapshots';
 import { ensureFolder, pathExists } from '#pki';
-import { type Backup, backupFolder, listBackupsIn } from '../../client/backup-files.js';
-import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
-import { snapshotTime } from '../../client/snapshot-save.js';
 import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
 import { runFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
+import { type Backup, backupFolder, listBackupsIn } from '../../members/client/backup-files.js';
+import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.js';
+import { snapshotTime } from '../../members/client/snapshot-save.js';
+import type { HostDisks } from '../../members/runtime/host-disks.js';
+import { hostUpkeepSettings } from '../../members/runtime/host-upkeep.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Member, Plan } from '../../plan/plan.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
-import type { HostDisks } from '../../runtime/host-disks.js';
-import { hostUpkeepSettings } from '../../runtime/host-upkeep.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 export interface ListedBackup {
   readonly path: string;

@@ -11,11 +11,11 @@ import {
 import { renewManagedCertificates } from '../../certificates/renew.js';
 import { withLock } from '../../dir/lock.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
+import type { Workspace } from '../../members/workspace.js';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
 import { isLongLived } from '../../plan/validity.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { validPlan } from '../guard.js';
 
 /** Returns the names of root's and the members' expired certificates, whether in DIR or presented by `members`. */

@@ -2,15 +2,21 @@
 
 import assert from 'node:assert';
 import { join } from 'node:path';
-import { WizardError } from '../../errors/errors.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
-import { RolloutExecutor } from '../../rollout/executor.js';
-import { offlineObservation } from '../../rollout/observe.js';
-import { planFileUpdate } from '../../rollout/planner.js';
-import { compareLogs } from '../../rollout/recovery/model.js';
-import type { ChangeScope, MemberFacts, RolloutAction, RolloutDriver, RolloutStep } from '../../runtime/driver.js';
+import type { ReleaseOptions } from '../../members/packaging/release.js';
+import { RolloutExecutor } from '../../members/rollout/executor.js';
+import { offlineObservation } from '../../members/rollout/observe.js';
+import { planFileUpdate } from '../../members/rollout/planner.js';
+import { compareLogs } from '../../members/rollout/recovery/model.js';
+import type {
+  ChangeScope,
+  MemberFacts,
+  RolloutAction,
+  RolloutDriver,
+  RolloutStep,
+} from '../../members/runtime/driver.js';
+import type { Workspace } from '../../members/workspace.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { newCopyFolder } from './repair.js';
 
 export interface MemberStepOptions {

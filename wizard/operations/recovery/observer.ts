@@ -5,12 +5,17 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
 import { readRestoreRecord } from '../../dir/restore-record.js';
 import { isReplacingData } from '../../dir/staged-data.js';
+import {
+  type LiveCluster,
+  type MemberState,
+  namesOf,
+  type ObservedCluster,
+} from '../../members/rollout/recovery/model.js';
+import type { DataFacts } from '../../members/runtime/data-facts.js';
+import type { MemberDataAccess, MemberFacts } from '../../members/runtime/driver.js';
+import type { Workspace } from '../../members/workspace.js';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
-import { type LiveCluster, type MemberState, namesOf, type ObservedCluster } from '../../rollout/recovery/model.js';
-import type { DataFacts } from '../../runtime/data-facts.js';
-import type { MemberDataAccess, MemberFacts } from '../../runtime/driver.js';
 import { mapConcurrent } from '../../util/concurrent.js';
-import type { Workspace } from '../../workspace.js';
 import { findExpiredCertificates } from './expired.js';
 import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';
 import { readStoredData } from './stored-data.js';

@@ -3,11 +3,13 @@
 import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
 import { requireIssuable } from '../../certificates/plan-edits.js';
-import { acceptsConnections } from '../../client/health.js';
 import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.js';
 import type { PlanEdit } from '../../dir/plan-draft.js';
 import { previewPlanEdit } from '../../dir/plan-draft.js';
 import { moveToRetired } from '../../dir/set-aside.js';
+import { acceptsConnections } from '../../members/client/health.js';
+import type { Fate } from '../../members/rollout/recovery/model.js';
+import { openWorkspace, type Workspace } from '../../members/workspace.js';
 import {
   withJoiningMember,
   withMember,
@@ -16,8 +18,6 @@ import {
   withReplacedMember,
 } from '../../plan/edit-text.js';
 import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import type { Fate } from '../../rollout/recovery/model.js';
-import { openWorkspace, type Workspace } from '../../workspace.js';
 import { revokeMemberCertificates } from '../members/revoke.js';
 import { membersAwaitingRebuild, rebuildStateSection } from '../migrations/rebuild-record.js';
 import { inspectMembers } from './observer.js';

@@ -1,9 +1,9 @@
 import assert from 'node:assert';
-import { acceptsConnections } from '../../client/health.js';
-import { hasPeerUrlOf, matchMembers } from '../../client/member-match.js';
-import { WizardError } from '../../errors/errors.js';
+import { acceptsConnections } from '../../members/client/health.js';
+import { hasPeerUrlOf, matchMembers } from '../../members/client/member-match.js';
+import type { Workspace } from '../../members/workspace.js';
 import { clientUrl, type Member } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { observeLiveMembers } from '../member-state/live.js';
 import {
   type JoinOutcome,

@@ -3,15 +3,15 @@
 import { dirname, join, sep } from 'node:path';
 import { readSnapshotMembers, readSnapshotRange } from '#cluster/snapshots';
 import type { SnapshotOrigin } from '../../access/desired/restored.js';
-import { backupFolder } from '../../client/backup-files.js';
-import { backupStampKey, parseBackupStamp } from '../../client/backup-stamp.js';
-import { snapshotTime } from '../../client/snapshot-save.js';
-import { upkeepPrefix } from '../../client/upkeep-reports.js';
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
 import { isSavedSnapshot } from '../../dir/saved-snapshots.js';
+import { backupFolder } from '../../members/client/backup-files.js';
+import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.js';
+import { snapshotTime } from '../../members/client/snapshot-save.js';
+import { upkeepPrefix } from '../../members/client/upkeep-reports.js';
+import type { Workspace } from '../../members/workspace.js';
 import { isLoopback } from '../../plan/address.js';
 import { peerUrl } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 import { describeForeignBackup, isForeignStamp, isOfOtherCluster, plainName } from './backup-contents.js';
 import { backupName } from './backup-locations.js';
 

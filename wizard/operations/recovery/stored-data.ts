@@ -1,8 +1,8 @@
 // Reads the data of members from copies in DIR, so that their hosts need no tools and stay unchanged.
 
 import { readSnapshotMembers, type SnapshotMember, summarizeSnapshot } from '#cluster/snapshots';
-import type { StoredData } from '../../rollout/recovery/model.js';
-import type { Workspace } from '../../workspace.js';
+import type { StoredData } from '../../members/rollout/recovery/model.js';
+import type { Workspace } from '../../members/workspace.js';
 import { kubernetesPrefix } from '../restore/restore.js';
 import { type DataCopier, withSnapshotOfData } from '../restore/scratch.js';
 

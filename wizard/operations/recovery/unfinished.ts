@@ -1,8 +1,8 @@
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
 import { readRestoreRecord } from '../../dir/restore-record.js';
 import { isReplacingData } from '../../dir/staged-data.js';
-import { command } from '../../errors/hints.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { describeAbsentMembers } from '../member-state/unplanned.js';
 import { membersAwaitingRebuild } from '../migrations/rebuild-record.js';
 import { findResponders } from './live-clusters.js';

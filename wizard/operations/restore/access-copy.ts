@@ -9,7 +9,7 @@ import { type AccessHistory, eventSchema } from '../../access/history/events.js'
 import { historyPrefix } from '../../access/records/history.js';
 import { peoplePrefix, portalUserSchema } from '../../access/records/people.js';
 import { decryptValue, encryptValue } from '../../access/records/sealed.js';
-import { fromStoredPermission, mergePermissionsByRange, toStoredPermission } from '../../client/permissions.js';
+import { fromStoredPermission, mergePermissionsByRange, toStoredPermission } from '../../members/client/permissions.js';
 
 /** The prefix of the portal's records, the store's copy of the history, and the hosts' reports. */
 export const recordsPrefix = '/quorate/';

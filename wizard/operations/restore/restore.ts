@@ -5,12 +5,12 @@ import { withLock } from '../../dir/lock.js';
 import { readRestoreRecord, writeRestoreRecord } from '../../dir/restore-record.js';
 import type { Session } from '../../dir/session.js';
 import { deleteRestoredData, stageData } from '../../dir/staged-data.js';
-import { enginesByName } from '../../engine/engines.js';
-import { recordRestoredData, requireReadableData } from '../../engine/restored-data.js';
-import { WizardError } from '../../errors/errors.js';
+import { enginesByName } from '../../members/engine/engines.js';
+import { recordRestoredData, requireReadableData } from '../../members/engine/restored-data.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { EngineName, Member, Plan } from '../../plan/plan.js';
 import { peerUrl } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import type { AccessOptions, AccessOutcome } from './present-access.js';
 
 /** The user's choices, which `snapshot restore` and `recover` share. */

@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { ensureFolder, listFolder, privateMode } from '#pki';
 import { runFolder } from '../../dir/layout.js';
 import { mayBeAlive, processIdentity } from '../../dir/process-identity.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 
 /** Deletes the copies that killed commands have left behind. */
 async function removeLeftovers(folder: string): Promise<void> {

@@ -6,9 +6,9 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { restoredFolder } from '../../dir/layout.js';
 import { readRestoreRecord } from '../../dir/restore-record.js';
 import { isReplacingData } from '../../dir/staged-data.js';
-import { dataStateAt } from '../../engine/data-state.js';
-import { WizardError } from '../../errors/errors.js';
-import type { Workspace } from '../../workspace.js';
+import { dataStateAt } from '../../members/engine/data-state.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 /** The events that may end access. An expiry is not among them, because restored data has the end dates. */
 const endingKinds: readonly string[] = ['revoked', 'removed', 'password-replaced', 'role-changed', 'role-removed'];

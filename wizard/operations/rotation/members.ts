@@ -2,12 +2,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { certificatesOf, peerName, permitsName } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readSigningCa } from '../../certificates/ca.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { leaveStep } from '../../errors/work.js';
+import { deliverChanges, restartMembers } from '../../members/rollout/deliver.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Member } from '../../plan/plan.js';
-import { deliverChanges, restartMembers } from '../../rollout/deliver.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import { leaveStep } from '../../util/errors/work.js';
 
 /** How long to wait for members to reload changed files. They take up to a second, or longer if the machine is busy. */
 const reloadWithinMs = 20_000;

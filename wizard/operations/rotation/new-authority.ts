@@ -29,10 +29,10 @@ import {
 import type { PassphraseSource } from '../../dir/authority.js';
 import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.js';
 import { moveWithinDir } from '../../dir/rotation-stage.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { Plan } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 
 export interface NewAuthorityOptions {
   readonly plan: Plan;

@@ -4,11 +4,11 @@ import { findPasswordDifferences, updatePasswords } from '../../access/passwords
 import { handlerOf } from '../../artifacts/kinds.js';
 import { ArtifactRunContext } from '../../artifacts/run-context.js';
 import { listCertificates, readCertificates } from '../../certificates/managed.js';
-import { withRootClient } from '../../client/client.js';
 import { issuedFolder, kitFiles, pkiFolder } from '../../dir/layout.js';
 import { generatePassword } from '../../dir/passwords.js';
+import { withRootClient } from '../../members/client/client.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 
 // Replaces the secrets that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 

@@ -10,7 +10,7 @@ import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
 import { withDirLedger } from '../../dir/authority.js';
 import { readKnownChains } from '../../dir/authority-history.js';
 import { pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 
 /**
  * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store.

@@ -13,9 +13,9 @@ import { readChains } from '../../dir/authority-history.js';
 import { nextPkiFolder } from '../../dir/layout.js';
 import { trustedCaFolders } from '../../dir/rotation-stage.js';
 import { memberTrustOf } from '../../dir/trusted-cas.js';
-import { WizardError } from '../../errors/errors.js';
+import type { Workspace } from '../../members/workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { manualPath } from '../../version.js';
-import type { Workspace } from '../../workspace.js';
 import { issueProbeCertificate } from './probe.js';
 
 const handshakeTimeoutMs = 30_000;

@@ -13,12 +13,12 @@ import {
   readDirCopyHeader,
 } from '../../dir/dir-copy.js';
 import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../errors/errors.js';
-import { unpackStream } from '../../packaging/tar.js';
+import { unpackStream } from '../../members/packaging/tar.js';
+import { asHostError } from '../../members/runtime/ssh/connect.js';
+import { openRootShell } from '../../members/runtime/ssh/root-shell.js';
+import type { SshTarget } from '../../members/runtime/ssh/ssh.js';
 import type { Plan } from '../../plan/plan.js';
-import { asHostError } from '../../runtime/ssh/connect.js';
-import { openRootShell } from '../../runtime/ssh/root-shell.js';
-import type { SshTarget } from '../../runtime/ssh/ssh.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { isSameCopy, latestCopies } from './copy-lineage.js';
 
 export interface VerifiedDirCopy {

@@ -1,9 +1,9 @@
 // Alarms outlast restarts, so members that have started and elected a leader may still reject writes.
 
 import type { RaisedAlarm } from '#cluster';
-import { alarmTexts } from '../../client/maintenance.js';
 import type { Session } from '../../dir/session.js';
-import { command } from '../../errors/hints.js';
+import { alarmTexts } from '../../members/client/maintenance.js';
+import { command } from '../../util/errors/hints.js';
 
 export type Alarms = readonly RaisedAlarm['kind'][];
 

@@ -6,12 +6,12 @@ import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, pathExi
 import { plannedCertificates } from '../../certificates/planned.js';
 import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../../dir/layout.js';
 import { ownerHint } from '../../dir/ownership.js';
-import { engineFor } from '../../engine/engines.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { engineFor } from '../../members/engine/engines.js';
+import { requirePeerDomainApplied } from '../../members/runtime/peer-domain.js';
 import type { Plan } from '../../plan/plan.js';
 import { rootUserAndRole } from '../../plan/plan.js';
-import { requirePeerDomainApplied } from '../../runtime/peer-domain.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 
 function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
   const all = plannedCertificates(plan, dir);

@@ -1,20 +1,20 @@
 // Joins the members that were added to the plan to the running cluster.
 
-import { withRootClient } from '../../client/client.js';
-import { listEntryOf } from '../../client/member-match.js';
-import { addLearner, initialClusterFor, promoteLearner } from '../../client/membership.js';
 import { readAppliedPlan } from '../../dir/plan-store.js';
 import { amendRecord } from '../../dir/record-write.js';
 import { waitOptions } from '../../dir/session.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
+import { withRootClient } from '../../members/client/client.js';
+import { listEntryOf } from '../../members/client/member-match.js';
+import { addLearner, initialClusterFor, promoteLearner } from '../../members/client/membership.js';
+import type { ReleaseOptions } from '../../members/packaging/release.js';
+import { deliverChanges } from '../../members/rollout/deliver.js';
+import type { PlannedRollout } from '../../members/rollout/rollout.js';
+import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../members/rollout/rollout.js';
+import type { ChangeScope, RolloutDriver } from '../../members/runtime/driver.js';
+import type { Workspace } from '../../members/workspace.js';
+import { openWorkspace } from '../../members/workspace.js';
 import { withMember } from '../../plan/edit-text.js';
 import type { Member } from '../../plan/plan.js';
-import { deliverChanges } from '../../rollout/deliver.js';
-import type { PlannedRollout } from '../../rollout/rollout.js';
-import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../rollout/rollout.js';
-import type { ChangeScope, RolloutDriver } from '../../runtime/driver.js';
-import type { Workspace } from '../../workspace.js';
-import { openWorkspace } from '../../workspace.js';
 import { withoutMembers } from '../member-state/added.js';
 import { observeLiveMembers } from '../member-state/live.js';
 

@@ -1,7 +1,7 @@
 // Decides for each setting of an adopted member whether a takeover keeps, replaces or loses it. Pure.
 
-import { etcdFlags } from '../../engine/etcd-flags.js';
-import { findIgnoredSettings } from '../../engine/etcd-settings.js';
+import { etcdFlags } from '../../members/engine/etcd-flags.js';
+import { findIgnoredSettings } from '../../members/engine/etcd-settings.js';
 import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
 import { covers, listenerFlags, ownListeners, parseListener, splitUrls } from '../../plan/listeners.js';
 import type { Member, Plan, Settings } from '../../plan/plan.js';

@@ -3,9 +3,9 @@
 import { parse } from 'yaml';
 import type { Certificate, RevocationEntry } from '#pki';
 import { parseCertificates, parseRevocations } from '#pki';
-import { WizardError } from '../../errors/errors.js';
-import type { Host } from '../../runtime/hosts/host.js';
-import { readFactLines } from '../../runtime/ssh/fact-lines.js';
+import type { Host } from '../../members/runtime/hosts/host.js';
+import { readFactLines } from '../../members/runtime/ssh/fact-lines.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { escapeInvisible } from '../../util/format.js';
 import type { OldSetting } from './old-settings.js';
 import { fromArguments, fromConfiguration, fromEnvironment, fromUnit, valueOfFlag } from './old-settings.js';

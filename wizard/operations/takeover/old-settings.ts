@@ -1,6 +1,6 @@
 // Lists the flags, variables, configuration entries and unit directives of a running etcd. Pure.
 
-import { etcdFlags, isConfigFileKey, tlsSections } from '../../engine/etcd-flags.js';
+import { etcdFlags, isConfigFileKey, tlsSections } from '../../members/engine/etcd-flags.js';
 import { asRecord } from '../../util/input.js';
 
 export interface OldSetting {

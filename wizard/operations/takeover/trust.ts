@@ -4,8 +4,8 @@ import type { Certificate } from '#pki';
 import { isSignedBy } from '#pki';
 import { memberAltNames } from '../../artifacts/members.js';
 import { hasKeyOf } from '../../dir/trusted-cas.js';
-import type { Finding } from '../../errors/finding.js';
 import type { Member, Plan } from '../../plan/plan.js';
+import type { Finding } from '../../util/errors/finding.js';
 import type { OldMember } from './old-member.js';
 import { isEnabled, valueOfFlag } from './old-settings.js';
 

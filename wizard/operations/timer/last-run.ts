@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs';
 import type { Session } from '../../dir/session.js';
 import { readUpkeepResults, type UpkeepResults } from '../../dir/upkeep-record.js';
-import type { Finding } from '../../errors/finding.js';
 import type { Plan } from '../../plan/plan.js';
+import type { Finding } from '../../util/errors/finding.js';
 import { readServiceState, type ServiceState, serviceStatusCommand, startService, timerUnitName } from './timer.js';
 
 export type TimerRun =

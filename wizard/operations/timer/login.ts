@@ -3,13 +3,13 @@
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { Session } from '../../dir/session.js';
-import type { Finding } from '../../errors/finding.js';
+import { collectText } from '../../members/runtime/ssh/channel.js';
+import { isRefusedLogin } from '../../members/runtime/ssh/failures.js';
+import { sshArguments } from '../../members/runtime/ssh/ssh.js';
+import { localChannel, runsOnThisMachine } from '../../members/runtime/ssh/this-machine.js';
 import type { Plan } from '../../plan/plan.js';
-import { collectText } from '../../runtime/ssh/channel.js';
-import { isRefusedLogin } from '../../runtime/ssh/failures.js';
-import { sshArguments } from '../../runtime/ssh/ssh.js';
-import { localChannel, runsOnThisMachine } from '../../runtime/ssh/this-machine.js';
 import { mapConcurrent } from '../../util/concurrent.js';
+import type { Finding } from '../../util/errors/finding.js';
 
 const timeoutMs = 30_000;
 const options = ['BatchMode=yes', 'ControlPath=none', 'ConnectTimeout=10', 'RemoteCommand=none'].flatMap((each) => [

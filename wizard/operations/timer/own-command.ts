@@ -3,8 +3,8 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import which from 'which';
-import { executableLinkPath } from '../../packaging/archive.js';
-import { packageRoot } from '../../packaging/contents.js';
+import { executableLinkPath } from '../../members/packaging/archive.js';
+import { packageRoot } from '../../members/packaging/contents.js';
 import { stableNodePath } from '../../util/macos.js';
 import { mainScriptPath } from '../../version.js';
 

@@ -4,7 +4,7 @@ import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { planFile } from '../../dir/layout.js';
 import { foreignOwner } from '../../dir/ownership.js';
-import type { Finding } from '../../errors/finding.js';
+import type { Finding } from '../../util/errors/finding.js';
 
 const stickyBit = 0o1000;
 

@@ -8,9 +8,9 @@ import { ensureFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, upkeepUnits } from '#templates';
 import { pkiFolder, planFile } from '../../dir/layout.js';
 import { foreignOwner } from '../../dir/ownership.js';
-import { WizardError } from '../../errors/errors.js';
-import { commandOn } from '../../errors/hints.js';
 import { backupSettings, type Plan } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { commandOn } from '../../util/errors/hints.js';
 import { isProtectedFromJobs } from '../../util/macos.js';
 import { ownCommand } from './own-command.js';
 

@@ -3,10 +3,10 @@
 import * as z from 'zod';
 import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
-import { withRootClient } from '../../client/client.js';
-import { compactTo, currentRevision } from '../../client/maintenance.js';
 import type { Session } from '../../dir/session.js';
 import { StateSection } from '../../dir/state.js';
+import { withRootClient } from '../../members/client/client.js';
+import { compactTo, currentRevision } from '../../members/client/maintenance.js';
 import { hasHostUpkeep } from '../../plan/plan.js';
 import { isInFuture } from '../../util/clock-skew.js';
 import type { UpkeepJob, UpkeepTask } from './task.js';

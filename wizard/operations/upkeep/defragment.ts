@@ -1,11 +1,11 @@
 import type { EtcdClient } from '#cluster';
-import { withRootClient } from '../../client/client.js';
-import { alarmKinds, alarmTexts, defragmentSequentially } from '../../client/maintenance.js';
-import { respondingMembers } from '../../client/survey.js';
 import { withLock } from '../../dir/lock.js';
 import { isFragmented } from '../../doctor/metrics.js';
-import { WizardError } from '../../errors/errors.js';
+import { withRootClient } from '../../members/client/client.js';
+import { alarmKinds, alarmTexts, defragmentSequentially } from '../../members/client/maintenance.js';
+import { respondingMembers } from '../../members/client/survey.js';
 import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
 import type { UpkeepTask } from './task.js';
 
 /**

@@ -1,7 +1,7 @@
 // Reports the certificates that are still due after upkeep has renewed what it can.
 
 import { describeEntry, formatWarnings, type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import type { UpkeepJob } from './task.js';
 
 function failsUpkeep(entry: InventoryEntry): boolean {

@@ -2,7 +2,7 @@ import { withTimeout } from '#cluster';
 import { describeEndedGrant } from '../../access/end-dates.js';
 import { openHistoryFile } from '../../access/history/file.js';
 import { activeGrants, isOverdue } from '../../access/history/grants.js';
-import { isUnavailable, withRootClient } from '../../client/client.js';
+import { isUnavailable, withRootClient } from '../../members/client/client.js';
 import { observeOpenConnections, openConnectionWarnings } from '../credentials/connections.js';
 import { syncAccessFromDir } from '../credentials/grants.js';
 import type { UpkeepTask } from './task.js';

@@ -2,10 +2,10 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { describeEndedGrant, endPassedGrants } from '../../access/end-dates.js';
-import { withRootClient } from '../../client/client.js';
 import { readDirPlan } from '../../dir/plan-store.js';
 import { findEndDateProcess } from '../../dir/process-records.js';
 import type { Session } from '../../dir/session.js';
+import { withRootClient } from '../../members/client/client.js';
 import { enforcerOf } from '../../plan/enforcer.js';
 
 const checkMs = 1_000;

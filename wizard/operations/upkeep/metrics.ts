@@ -1,7 +1,7 @@
 import { Gauge, Registry } from 'prom-client';
 import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { savedBackups } from '../../client/backup-files.js';
 import { overdueTasks } from '../../dir/upkeep-record.js';
+import { savedBackups } from '../../members/client/backup-files.js';
 import type { Plan } from '../../plan/plan.js';
 
 /** Renders backup and task metrics for the textfile collector of Prometheus' node exporter. */

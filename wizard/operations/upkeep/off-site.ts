@@ -6,8 +6,8 @@ import { withTimeout } from '#cluster';
 import { privateMode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { foreignOwner, type Owner } from '../../dir/ownership.js';
-import { WizardError } from '../../errors/errors.js';
-import { encryptStream } from '../../packaging/age.js';
+import { encryptStream } from '../../members/packaging/age.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 export interface OffSiteCopyOptions {
   /** The shell command to run. `{name}` in it is replaced with the file's name. */

@@ -1,6 +1,9 @@
 // `quorate cert renew`: decides which certificates are renewed, in DIR and on kubeadm's hosts, and renews them.
 
 import type { LedgerEntry } from '#pki';
+import { probeMembers } from '../../access/probes/members.js';
+import { kitProbe } from '../../access/probes/users.js';
+import type { Verification } from '../../access/probes/verification.js';
 import { needsCaImport, requireCa } from '../../artifacts/missing-ca.js';
 import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
 import { collectInventory } from '../../certificates/inventory/inventory.js';
@@ -17,12 +20,9 @@ import { renewManagedCertificates } from '../../certificates/renew.js';
 import { findValidWithKey } from '../../certificates/revoking.js';
 import { withDirLedgers } from '../../dir/authority.js';
 import { kitFiles } from '../../dir/layout.js';
-import { usageError } from '../../errors/usage.js';
+import type { Workspace } from '../../members/workspace.js';
 import { kitUsersOf, type Member } from '../../plan/plan.js';
-import { probeMembers } from '../../probes/members.js';
-import { kitProbe } from '../../probes/users.js';
-import type { Verification } from '../../probes/verification.js';
-import type { Workspace } from '../../workspace.js';
+import { usageError } from '../../util/errors/usage.js';
 import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.js';
 
 /** Selects the certificates to renew. Without `names` or `all`, it selects those that are due. */

@@ -1,4 +1,4 @@
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
 
 /** The context of an upkeep task. */
 export interface UpkeepJob {

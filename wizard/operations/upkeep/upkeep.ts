@@ -8,9 +8,9 @@ import {
   upkeepTasksOf,
   writeUpkeepResults,
 } from '../../dir/upkeep-record.js';
-import { withDir } from '../../errors/hints.js';
-import { beginWork } from '../../errors/work.js';
-import type { Workspace } from '../../workspace.js';
+import type { Workspace } from '../../members/workspace.js';
+import { withDir } from '../../util/errors/hints.js';
+import { beginWork } from '../../util/errors/work.js';
 import { backupTask } from './backups.js';
 import { renewCertificates } from './certificates.js';
 import { compactionTask } from './compact.js';

@@ -9,9 +9,9 @@ import {
   mayIncludeScope,
   usablePart,
 } from '../../artifacts/application-prefix.js';
-import { WizardError } from '../../errors/errors.js';
 import { type ApplicationUser, applications } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 const refusal = (what: string, hint: string): WizardError => new WizardError('answer-refused', what, { hint });
 

@@ -1,7 +1,7 @@
 // Finds the prefixes in which an application already has keys.
 
 import { type EtcdClient, keyFromLatin1 } from '#cluster';
-import type { EffectivePermissions } from '../../client/permissions.js';
+import type { EffectivePermissions } from '../../members/client/permissions.js';
 import type { ApplicationName } from '../../plan/applications.js';
 import { prefixEnd } from '../../plan/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';

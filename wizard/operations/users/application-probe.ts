@@ -3,19 +3,25 @@
 import { basename, join } from 'node:path';
 import { hasCode, withTimeout } from '#cluster';
 import { readText } from '#pki';
+import {
+  isDenial,
+  type Probe,
+  type ProbedMember,
+  probeTimeoutMs,
+  withNewConnection,
+} from '../../access/probes/members.js';
+import { kitProbe, readRolesAt } from '../../access/probes/users.js';
+import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.js';
 import { applicationFiles } from '../../artifacts/application-kit.js';
 import { keyLayouts, usablePart } from '../../artifacts/application-prefix.js';
 import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.js';
-import { fetchPage, type TlsCredentials } from '../../client/pages.js';
-import { type EffectivePermissions, readRolePermissions } from '../../client/permissions.js';
 import { kitFolder } from '../../dir/layout.js';
-import { command } from '../../errors/hints.js';
+import { fetchPage, type TlsCredentials } from '../../members/client/pages.js';
+import { type EffectivePermissions, readRolePermissions } from '../../members/client/permissions.js';
 import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.js';
 import { prefixEnd } from '../../plan/permissions.js';
 import { clientUrl, type User } from '../../plan/plan.js';
-import { isDenial, type Probe, type ProbedMember, probeTimeoutMs, withNewConnection } from '../../probes/members.js';
-import { kitProbe, readRolesAt } from '../../probes/users.js';
-import { confirmed, type Outcome, refuted, unverified } from '../../probes/verification.js';
+import { command } from '../../util/errors/hints.js';
 
 interface Attempt extends Pick<ApplicationSettings, 'username' | 'password'> {
   readonly user: ApplicationUser;

@@ -25,14 +25,14 @@ import {
 import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
 import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
-import { beginWork } from '../../errors/work.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { type Plan, usersOf } from '../../plan/plan.js';
 import { userNameRule } from '../../plan/rules.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import { beginWork } from '../../util/errors/work.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { hasRevokedKit } from '../credentials/certificates.js';
 import { type AddedUsers, addUsers } from './add.js';
 import type { UserRequest } from './new-user.js';

@@ -1,9 +1,9 @@
 // Decides the access of new users who are described by another user, or by the rows of a file. Pure.
 
 import { reportAccess } from '../../access/desired/report.js';
-import { command } from '../../errors/hints.js';
 import { invitedUsersOf, rootUserAndRole } from '../../plan/plan.js';
 import { endDatesOf, parseExpiry, toPlanExpiry } from '../../plan/until.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { findLaterDecision, givesAccess, type Invitee, setsEndDate, withFirstEndDate } from './invitees.js';

@@ -5,6 +5,7 @@ import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.js';
 import type { NewAccessEvent } from '../../access/history/events.js';
 import type { RoleGrant } from '../../access/history/grants.js';
+import type { PlanEdit } from '../../dir/plan-draft.js';
 import {
   coversPermissions,
   fromPlanPermission,
@@ -12,8 +13,7 @@ import {
   noPermissions,
   type Permission,
   toEffectivePermissions,
-} from '../../client/permissions.js';
-import type { PlanEdit } from '../../dir/plan-draft.js';
+} from '../../members/client/permissions.js';
 import {
   withoutRole,
   withoutUser,

@@ -13,12 +13,12 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../../client/permissions.js';
-import type { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+} from '../../members/client/permissions.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { rootUserAndRole, usersOf } from '../../plan/plan.js';
 import { grantExpiry, toPlanExpiry } from '../../plan/until.js';
+import type { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteIfNeeded, quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { AccessDecision } from './decision.js';

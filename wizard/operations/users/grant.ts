@@ -5,8 +5,13 @@ import type { AccessFacts } from '../../access/desired/facts.js';
 import type { RoleReport } from '../../access/desired/report.js';
 import { endOf, heldRoles } from '../../access/difference.js';
 import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.js';
+import { type Probe, probeMembers } from '../../access/probes/members.js';
+import { readRolesAt, userRolesProbe } from '../../access/probes/users.js';
+import { refuted, type Verification } from '../../access/probes/verification.js';
 import { inheritedEndDate, resultingAccess } from '../../access/resulting.js';
 import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
+import { recordUnloggedLosses } from '../../dir/open-connections.js';
+import type { Reporter } from '../../dir/session.js';
 import {
   type EffectivePermissions,
   intersectPermissions,
@@ -14,17 +19,12 @@ import {
   subtractPermissions,
   toEffectivePermissions,
   unionPermissions,
-} from '../../client/permissions.js';
-import { recordUnloggedLosses } from '../../dir/open-connections.js';
-import type { Reporter } from '../../dir/session.js';
+} from '../../members/client/permissions.js';
+import type { Workspace } from '../../members/workspace.js';
 import { certificateLimit } from '../../plan/enforcer.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { activeRoles } from '../../plan/until.js';
-import { type Probe, probeMembers } from '../../probes/members.js';
-import { readRolesAt, userRolesProbe } from '../../probes/users.js';
-import { refuted, type Verification } from '../../probes/verification.js';
 import { formatNames, quoteIfNeeded } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
 import { decideGrant, decideRevocation, type GrantRequest } from './grant-decisions.js';
 import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.js';

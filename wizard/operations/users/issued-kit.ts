@@ -6,9 +6,9 @@ import { openHistoryFile } from '../../access/history/file.js';
 import { summarizeHistory } from '../../access/history/log.js';
 import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.js';
 import { kitFiles, kitFolder } from '../../dir/layout.js';
-import { command } from '../../errors/hints.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type User, usersOf } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { command } from '../../util/errors/hints.js';
 import { hasRevokedKit } from '../credentials/certificates.js';
 import { invalidAnswerError, requireUser } from './refusals.js';
 

@@ -7,9 +7,9 @@ import { applicationFiles } from '../../artifacts/application-kit.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
 import { kitFiles } from '../../dir/layout.js';
 import { generatePassword } from '../../dir/passwords.js';
-import { WizardError } from '../../errors/errors.js';
 import { applicationNames } from '../../plan/applications.js';
 import { userNameRule } from '../../plan/rules.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 // Packs a client kit into one file: JSON with the contents of the kit's files, encrypted with age. `age -d` can open it
 // too.

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { zipSync } from 'fflate';
 import { pathExists, privateMode, writeNewFile } from '#pki';
 import { privateFolderMode } from '../../artifacts/artifact.js';
-import { packCompressedTar } from '../../packaging/tar.js';
+import { packCompressedTar } from '../../members/packaging/tar.js';
 import { kitPaths } from './kit-archive.js';
 
 export type ArchiveFormat = 'tar.gz' | 'zip';

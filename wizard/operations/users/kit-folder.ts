@@ -4,8 +4,8 @@ import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceF
 import { kitLoader, kitLoaderFile, kitLoginLine, kitPreamble, quoteShell, quoteShellIfNeeded } from '#templates';
 import { removeKitLookup } from '../../artifacts/kit-location.js';
 import { removeRelocation } from '../../artifacts/kit-relocation.js';
-import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { quoteValue } from '../../util/format.js';
 
 /** A client kit on the user's machine. Paths are absolute. */

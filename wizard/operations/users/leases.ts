@@ -1,6 +1,6 @@
 import { coversIntervals, type EtcdClient, formatHexId, keyToLatin1, type LeaseInfo } from '#cluster';
 import { formatKey } from '../../access/format-keys.js';
-import type { EffectivePermissions } from '../../client/permissions.js';
+import type { EffectivePermissions } from '../../members/client/permissions.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 
 /** The most leases to check, since each takes a request. */

@@ -7,7 +7,7 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../../client/permissions.js';
+} from '../../members/client/permissions.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import type { AccessDecision } from './decision.js';
 import { rightsIn } from './prefixes.js';

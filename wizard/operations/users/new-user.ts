@@ -1,15 +1,15 @@
 // Turns a request for a user into that user's entry in the plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { NextStep } from '../../errors/hints.js';
-import { command } from '../../errors/hints.js';
-import { usageError } from '../../errors/usage.js';
 import { type ApplicationName, applicationNames, applications, isGatewayUser } from '../../plan/applications.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import { invitedUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
 import { rolePresets } from '../../plan/presets.js';
 import { userNameRule } from '../../plan/rules.js';
 import { endDatesOf } from '../../plan/until.js';
+import type { NextStep } from '../../util/errors/hints.js';
+import { command } from '../../util/errors/hints.js';
+import { usageError } from '../../util/errors/usage.js';
 import { quoteValue } from '../../util/format.js';
 import { AccessDecision } from './decision.js';
 import { resolveRoles } from './own-role.js';

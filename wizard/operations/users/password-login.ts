@@ -2,12 +2,12 @@
 
 import { byName } from '../../access/desired/facts.js';
 import { signsIn } from '../../access/passwords.js';
-import { withRootClient } from '../../client/client.js';
 import { isAdopted } from '../../dir/adoption.js';
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { withRootClient } from '../../members/client/client.js';
+import type { Workspace } from '../../members/workspace.js';
 import type { User } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { ignoresCertificateNames } from '../adopt/behaviour.js';
 import { type UserRequest, usesGateway } from './new-user.js';
 import { invalidAnswerError } from './refusals.js';

@@ -10,10 +10,10 @@ import {
   noPermissions,
   type Permission,
   toEffectivePermissions,
-} from '../../client/permissions.js';
-import { command } from '../../errors/hints.js';
+} from '../../members/client/permissions.js';
 import type { PlanPermission } from '../../plan/permissions.js';
 import type { Access } from '../../plan/plan.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteValue } from '../../util/format.js';
 
 export const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>

@@ -1,8 +1,8 @@
 // Errors and lookups that the commands for users and roles share.
 
-import { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
 import { type Plan, type Role, type User, usersOf } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { quoteValue } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 

@@ -13,8 +13,8 @@ import {
   writeKeyAndCsr,
   writeNewFile,
 } from '#pki';
-import { WizardError } from '../../errors/errors.js';
 import { userNameRule } from '../../plan/rules.js';
+import { WizardError } from '../../util/errors/errors.js';
 
 export interface AccessRequestOptions {
   readonly name: string;

@@ -1,14 +1,14 @@
 // Keeps former users from gaining the access of new users with the same names.
 
+import { refuseReadmission } from '../../access/probes/readmission.js';
+import { confirmRevocations, expectRejection } from '../../access/probes/revocations.js';
 import { resultingAccess } from '../../access/resulting.js';
 import { requireCa } from '../../artifacts/missing-ca.js';
 import { requireRevocationRecords } from '../../dir/compromised-keys.js';
-import { WizardError } from '../../errors/errors.js';
+import type { Workspace } from '../../members/workspace.js';
 import { type Plan, type User, usersOf } from '../../plan/plan.js';
-import { refuseReadmission } from '../../probes/readmission.js';
-import { confirmRevocations, expectRejection } from '../../probes/revocations.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { formatNames } from '../../util/format.js';
-import type { Workspace } from '../../workspace.js';
 import { revokedCertificatesOf } from '../credentials/certificates.js';
 import { printRevokedUsers } from '../credentials/reconcile-report.js';
 import { revokeFormerHolders } from '../credentials/revoke.js';

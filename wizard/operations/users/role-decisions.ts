@@ -1,9 +1,9 @@
 // What `role add`, `role grant`, `role revoke` and `role remove` change, or why they are refused. Pure.
 
-import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../client/permissions.js';
-import type { WizardError } from '../../errors/errors.js';
-import { command } from '../../errors/hints.js';
+import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../members/client/permissions.js';
 import { type Role, rootUserAndRole } from '../../plan/plan.js';
+import type { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
 import { pluralize, quoteIfNeeded } from '../../util/format.js';
 import { AccessDecision } from './decision.js';
 import { conflictHint, describePermissions, findConflicts, rightsIn } from './prefixes.js';

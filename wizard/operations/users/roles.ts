@@ -1,7 +1,7 @@
 // Creates, changes and removes one role. Each operation is safe to repeat, and the caller must hold DIR's lock.
 
+import type { Workspace } from '../../members/workspace.js';
 import { isFilesOnly, type Role } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
 import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.js';
 import { readAccessState, requireStoreOnceStarted } from './state.js';

@@ -2,8 +2,8 @@
 
 import type { PortalView } from '../../access/records/synchronize.js';
 import { withDirLedgers } from '../../dir/authority.js';
+import type { Workspace } from '../../members/workspace.js';
 import { invitedUsersOf } from '../../plan/plan.js';
-import type { Workspace } from '../../workspace.js';
 import { validUserCertificates } from '../credentials/certificates.js';
 
 /**

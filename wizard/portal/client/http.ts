@@ -1,8 +1,8 @@
 // Requests to the portal, from the machine of a user.
 
 import { X509Certificate } from 'node:crypto';
-import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { type HttpRequest, sendRequest } from '../../util/http.js';
 import { refusalHeader } from '../errors.js';
 

@@ -20,10 +20,10 @@ import {
 } from '#pki';
 import { kitLoaderFile } from '#templates';
 import { deviceIdOf } from '../../access/records/devices.js';
-import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
 import { clusterOfSettings, kitFolderName } from '../../operations/portal/kit-name.js';
 import { clusterNameRule, userNameRule } from '../../plan/rules.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { isDeviceKeyType } from '../device-keys.js';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
 import type { InvitationProof } from '../enrolment/invitation.js';

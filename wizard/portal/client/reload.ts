@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { pathExists, privateMode, removeIfPresent } from '#pki';
-import { WizardError } from '../../errors/errors.js';
 import { findUserWritablePath } from '../../operations/timer/root-job.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { updateKitFile } from './kit-file.js';
 import { refusePlantedFiles } from './planted-files.js';
 

@@ -16,9 +16,9 @@ import {
   renewalTime,
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../../errors/errors.js';
 import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.js';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { type DeviceKeyType, isDeviceKeyType } from '../device-keys.js';
 import { caReplacedText } from '../errors.js';
 import { renewalScripts } from '../kit.js';

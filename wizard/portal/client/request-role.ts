@@ -1,9 +1,9 @@
 // Requests another role with a client kit, on the machine of the user.
 
 import { readPrivateKey, readText } from '#pki';
-import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
 import { findKit } from '../../operations/users/kit-folder.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { noncePath, type RoleRequest, roleRequestPath, roleRequestText, signText } from '../signed-renewal.js';
 import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
 

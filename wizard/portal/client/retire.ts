@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { PkiError, readPrivateKey, readText } from '#pki';
-import { WizardError } from '../../errors/errors.js';
 import type { PortalAddress } from '../../operations/portal/contact.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { noncePath, retirementPath, retirementText, signText } from '../signed-renewal.js';
 import { sendPortalRequest } from './http.js';
 

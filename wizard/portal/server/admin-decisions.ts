@@ -5,7 +5,7 @@ import type { AccessEvent, AccessHistory } from '../../access/history/events.js'
 import { describeEvent } from '../../access/history/format.js';
 import { type ApprovalContext, currentInvitations, findDecision, isPending } from '../../access/records/decisions.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { approveInvitation, withdrawInvitation } from '../decisions.js';
 import { sanitizeText } from '../enrolment/enrolment.js';
 import { maxReasonLength, parseEndDate } from '../enrolment/request.js';

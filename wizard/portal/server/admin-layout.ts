@@ -3,9 +3,9 @@
 import type { AccessHistory } from '../../access/history/events.js';
 import type { InvitationWithId } from '../../access/records/invitations.js';
 import { basePathOf } from '../../operations/portal/contact.js';
-import { html, type Markup } from '../../pages/page.js';
 import { formatTimestamp } from '../../util/format.js';
 import type { PortalFiles } from '../files.js';
+import { html, type Markup } from '../pages/page.js';
 import { portalPage } from './pages.js';
 
 const rowsPerPage = 50;

@@ -2,11 +2,11 @@
 
 import { describeEvent } from '../../access/history/format.js';
 import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.js';
-import { html } from '../../pages/page.js';
 import { rootUserAndRole } from '../../plan/plan.js';
 import { pluralize } from '../../util/format.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
+import { html } from '../pages/page.js';
 import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.js';
 import { portalPage } from './pages.js';
 

@@ -2,17 +2,17 @@
 
 import { etcdctlSources, reloadExample } from '#templates';
 import { storeCallOptions } from '../../access/records/sealed.js';
-import { readRolePermissions } from '../../client/permissions.js';
+import { readRolePermissions } from '../../members/client/permissions.js';
 import { basePathOf, portalLink } from '../../operations/portal/contact.js';
 import { kitFolderSuffix } from '../../operations/portal/kit-name.js';
 import { joinCommandLine } from '../../operations/portal/script.js';
-import { html, type Markup, renderPage } from '../../pages/page.js';
 import type { PortalContext } from '../context.js';
 import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';
 import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js';
 import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
 import type { PortalFiles } from '../files.js';
 import { describePermissions } from '../kit.js';
+import { html, type Markup, renderPage } from '../pages/page.js';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */
 export const contentSecurityPolicy = [

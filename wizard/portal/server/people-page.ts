@@ -22,11 +22,11 @@ import {
   rolePermissions,
   type UserAccess,
 } from '../../access/resulting.js';
-import { html, type Markup } from '../../pages/page.js';
 import { formatEndDate } from '../../plan/until.js';
 import { formatTimestamp, pluralize } from '../../util/format.js';
 import { outlastWarning } from '../decisions.js';
 import { maxReasonLength } from '../enrolment/request.js';
+import { html, type Markup } from '../pages/page.js';
 import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.js';
 
 /** Where a form is sent. The page that follows shows the same rows. */

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { type Caller, callerFromCertificate } from '../renewal.js';
 import type { Portal } from './portal.js';
 

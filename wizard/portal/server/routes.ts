@@ -9,9 +9,9 @@ import {
   historyDigest,
   signInDigest,
 } from '../../access/records/exchange.js';
-import { WizardError } from '../../errors/errors.js';
+import { streamTar, type TarEntry } from '../../members/packaging/tar.js';
 import { joinScript } from '../../operations/portal/script.js';
-import { streamTar, type TarEntry } from '../../packaging/tar.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';
 import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
 import type { Requester } from '../enrolment/request.js';

@@ -1,7 +1,7 @@
 // The portal's routes for single sign-on.
 
 import * as z from 'zod';
-import { WizardError } from '../../errors/errors.js';
+import { WizardError } from '../../util/errors/errors.js';
 import { callbackPath, checkStatePrefix } from '../enrolment/sign-in/account.js';
 import {
   type BrowserSignIn,

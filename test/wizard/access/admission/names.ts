@@ -1,8 +1,8 @@
 // Every way to create a user, after every way to remove one whose certificate the store still accepts.
 
 import test from 'ava';
+import { maxProbes } from '../../../../wizard/access/probes/members.js';
 import { recordAdoptedUsers } from '../../../../wizard/dir/adoption.js';
-import { maxProbes } from '../../../../wizard/probes/members.js';
 import { readPlan, run, writePlan } from '../../decisions/fixtures.js';
 import {
   approveCsr,

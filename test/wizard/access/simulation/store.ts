@@ -5,7 +5,7 @@ import type { PortalUser } from '../../../../wizard/access/records/people.js';
 import { noRevocations, type Revocations } from '../../../../wizard/access/records/revocations.js';
 import type { AccessStep } from '../../../../wizard/access/steps.js';
 import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
-import type { Permission } from '../../../../wizard/client/permissions.js';
+import type { Permission } from '../../../../wizard/members/client/permissions.js';
 
 /**
  * A cluster's users and roles, and Quorate's keys in it. Values are replaced and never changed, so a snapshot is a

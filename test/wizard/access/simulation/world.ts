@@ -5,7 +5,7 @@ import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
 import { reportAccess } from '../../../../wizard/access/desired/report.js';
 import type { AccessStep } from '../../../../wizard/access/steps.js';
 import type { DeclaredAccess } from '../../../../wizard/access/users-and-roles.js';
-import { Random } from '../../rollout/random.js';
+import { Random } from '../../members/rollout/random.js';
 import { Model } from './model.js';
 import { FakeDir, FakePortal, type Party, type Surroundings } from './parties.js';
 import { FakeStore } from './store.js';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
 import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.js';
-import { installedEtcdVersion } from '../../../../wizard/engine/etcd.js';
+import { installedEtcdVersion } from '../../../../wizard/members/engine/etcd.js';
 import { authority, workshop } from '../../../pki/workshop.js';
 import { execute } from '../../../support/programs.js';
 import { requires } from '../../../support/required-tools.js';

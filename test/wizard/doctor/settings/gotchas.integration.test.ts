@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
 import { explainFinding } from '../../../../wizard/doctor/finding.js';
-import type { EtcdVersion } from '../../../../wizard/engine/etcd-flags.js';
+import type { EtcdVersion } from '../../../../wizard/members/engine/etcd-flags.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { requires } from '../../../support/required-tools.js';
 import { examine } from './examine.js';

@@ -1,8 +1,8 @@
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Verification } from '../../../../wizard/access/probes/verification.js';
 import { recordRemovalOfAdoptedUsers } from '../../../../wizard/dir/adoption.js';
 import { findNameRisks } from '../../../../wizard/dir/name-risks.js';
-import type { Verification } from '../../../../wizard/probes/verification.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';
 import { adopted, handMade, test } from './adopted.js';

@@ -1,10 +1,10 @@
 // The checks of a takeover that ask the running members. test/servers/takeover.long.test.ts takes over hosts.
 
 import { recordAdoptedMembers } from '../../../../wizard/dir/adoption.js';
+import type { HostContext } from '../../../../wizard/members/runtime/hosts/host.js';
+import type { DeployTarget } from '../../../../wizard/members/runtime/hosts/inspection.js';
+import { checkTakeOver } from '../../../../wizard/members/runtime/hosts/take-over.js';
 import type { Member } from '../../../../wizard/plan/plan.js';
-import type { HostContext } from '../../../../wizard/runtime/hosts/host.js';
-import type { DeployTarget } from '../../../../wizard/runtime/hosts/inspection.js';
-import { checkTakeOver } from '../../../../wizard/runtime/hosts/take-over.js';
 import { testWorkspace } from '../../../support/workspace.js';
 import { readPlan } from '../../decisions/fixtures.js';
 import { adopted, test } from './adopted.js';

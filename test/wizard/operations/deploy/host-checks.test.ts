@@ -4,15 +4,15 @@ import assert from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { engineFor } from '../../../../wizard/engine/engines.js';
-import type { Release } from '../../../../wizard/packaging/release.js';
+import { engineFor } from '../../../../wizard/members/engine/engines.js';
+import type { Release } from '../../../../wizard/members/packaging/release.js';
+import { renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.js';
+import { parseHostFacts, parseHostProbe } from '../../../../wizard/members/runtime/hosts/facts.js';
+import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/members/runtime/hosts/host-checks.js';
+import { type HostGoal, hostRequirements } from '../../../../wizard/members/runtime/hosts/requirements.js';
+import { peersForRestart } from '../../../../wizard/members/runtime/restart-quorum.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
-import { renderRequirements } from '../../../../wizard/runtime/hosts/conditions.js';
-import { parseHostFacts, parseHostProbe } from '../../../../wizard/runtime/hosts/facts.js';
-import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/runtime/hosts/host-checks.js';
-import { type HostGoal, hostRequirements } from '../../../../wizard/runtime/hosts/requirements.js';
-import { peersForRestart } from '../../../../wizard/runtime/restart-quorum.js';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { hostScript } from '#templates';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
 import { manualPath } from '../../../../wizard/version.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { samplePlan } from '../../../support/plans.js';

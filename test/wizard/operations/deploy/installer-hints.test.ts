@@ -1,7 +1,7 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { ownArchitecture } from '../../../../wizard/packaging/platform.js';
+import { ownArchitecture } from '../../../../wizard/members/packaging/platform.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { execute } from '../../../support/programs.js';
 import { runHere } from '../../../support/quorate.js';

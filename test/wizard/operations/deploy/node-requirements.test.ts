@@ -1,8 +1,16 @@
 import test from 'ava';
-import { defaultNodeVersion, satisfiesNode, wantedNodeVersion } from '../../../../wizard/packaging/node-versions.js';
-import type { Release, ReleaseOptions } from '../../../../wizard/packaging/release.js';
-import { findViolations } from '../../../../wizard/runtime/hosts/conditions.js';
-import { noOlderNode, type ReleaseUse, reasonsToKeep } from '../../../../wizard/runtime/hosts/node-requirements.js';
+import {
+  defaultNodeVersion,
+  satisfiesNode,
+  wantedNodeVersion,
+} from '../../../../wizard/members/packaging/node-versions.js';
+import type { Release, ReleaseOptions } from '../../../../wizard/members/packaging/release.js';
+import { findViolations } from '../../../../wizard/members/runtime/hosts/conditions.js';
+import {
+  noOlderNode,
+  type ReleaseUse,
+  reasonsToKeep,
+} from '../../../../wizard/members/runtime/hosts/node-requirements.js';
 
 const release: Release = { id: '/opt/quorate/1.2.3-aaaaaaaa', version: '1.2.3', nodeVersion: '24.90.0' };
 

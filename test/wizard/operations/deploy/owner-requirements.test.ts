@@ -2,13 +2,13 @@ import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { nextPkiFolder, pkiFolder } from '../../../../wizard/dir/layout.js';
-import { findViolations, renderRequirements } from '../../../../wizard/runtime/hosts/conditions.js';
-import { authorityDigest } from '../../../../wizard/runtime/hosts/installation.js';
+import { findViolations, renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.js';
+import { authorityDigest } from '../../../../wizard/members/runtime/hosts/installation.js';
 import {
   type DirHistory,
   type OwnerRequirement,
   ownerRequirements,
-} from '../../../../wizard/runtime/hosts/owner-requirements.js';
+} from '../../../../wizard/members/runtime/hosts/owner-requirements.js';
 import { samplePlan } from '../../../support/plans.js';
 
 const script = fileURLToPath(new URL('../../../../../templates/host/requirements.sh', import.meta.url));

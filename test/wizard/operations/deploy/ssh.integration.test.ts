@@ -1,15 +1,15 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { Host } from '../../../../wizard/members/runtime/hosts/host.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
+import type { Channel } from '../../../../wizard/members/runtime/ssh/channel.js';
+import { connectAll } from '../../../../wizard/members/runtime/ssh/connect.js';
+import { HostConnection } from '../../../../wizard/members/runtime/ssh/connection.js';
+import { sshArguments } from '../../../../wizard/members/runtime/ssh/ssh.js';
+import { withSshPool } from '../../../../wizard/members/runtime/ssh/ssh-pool.js';
+import { localChannel } from '../../../../wizard/members/runtime/ssh/this-machine.js';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
-import { Host } from '../../../../wizard/runtime/hosts/host.js';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
-import type { Channel } from '../../../../wizard/runtime/ssh/channel.js';
-import { connectAll } from '../../../../wizard/runtime/ssh/connect.js';
-import { HostConnection } from '../../../../wizard/runtime/ssh/connection.js';
-import { sshArguments } from '../../../../wizard/runtime/ssh/ssh.js';
-import { withSshPool } from '../../../../wizard/runtime/ssh/ssh-pool.js';
-import { localChannel } from '../../../../wizard/runtime/ssh/this-machine.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };

@@ -1,11 +1,11 @@
 import test from 'ava';
 import { testKit } from '../../../../wizard/access/try-kit.js';
-import { withRootClient } from '../../../../wizard/client/client.js';
-import { requestHealth, tlsHandshake } from '../../../../wizard/client/handshake.js';
-import { checkQuorumWithout, findLeader } from '../../../../wizard/client/membership.js';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { asCancelled } from '../../../../wizard/errors/errors.js';
+import { withRootClient } from '../../../../wizard/members/client/client.js';
+import { requestHealth, tlsHandshake } from '../../../../wizard/members/client/handshake.js';
+import { checkQuorumWithout, findLeader } from '../../../../wizard/members/client/membership.js';
 import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
+import { asCancelled } from '../../../../wizard/util/errors/errors.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { testWorkspace } from '../../../support/workspace.js';
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
+import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.js';
 import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.js';
 import { findProblems } from '../../../../wizard/operations/health/problems.js';
 import type { MemberReport } from '../../../../wizard/operations/health/report.js';
-import { defaultNodeVersion } from '../../../../wizard/packaging/node-versions.js';
+import { suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.js';
 import { samplePlan } from '../../../support/plans.js';
 
 // States of clusters on servers, which problem-cases.ts can't cause.

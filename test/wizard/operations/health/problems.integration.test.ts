@@ -1,8 +1,8 @@
 import { appendFileSync, rmSync } from 'node:fs';
 import test from 'ava';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
 import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.js';
 import type { StatusReport } from '../../../../wizard/operations/health/report.js';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
 import { freePort } from '../../../support/ports.js';
 import { runHere, start } from '../../../support/quorate.js';

@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { noPassphrases } from '../../../../wizard/dir/authority.js';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { problemLines, suggestTasks } from '../../../../wizard/interview/questions/unfinished.js';
+import { openWorkspace } from '../../../../wizard/members/workspace.js';
 import type { Health } from '../../../../wizard/operations/health/health.js';
 import { observeHealth } from '../../../../wizard/operations/health/observe.js';
 import { findProblems } from '../../../../wizard/operations/health/problems.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { openWorkspace } from '../../../../wizard/workspace.js';
+import { problemLines, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.js';
 import type { TestCluster } from '../../../support/local-cluster.js';
 
 export interface ExpectedProblem {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import type { UpkeepReport } from '../../../../wizard/client/upkeep-reports.js';
+import type { UpkeepReport } from '../../../../wizard/members/client/upkeep-reports.js';
 import { describeHostUpkeep } from '../../../../wizard/operations/health/host-backups.js';
 import type { MemberReport, StatusReport } from '../../../../wizard/operations/health/report.js';
 import { hostUpkeepProblems } from '../../../../wizard/operations/health/upkeep.js';

@@ -2,8 +2,8 @@
 
 import { rm } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
+import { stopMember } from '../../../../wizard/members/runtime/local/member-process.js';
 import { withMember } from '../../../../wizard/plan/edit-text.js';
-import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
 import { roundsOnIdleCluster, startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.js';
 import { testEngine } from '../../../support/engines.js';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.js';

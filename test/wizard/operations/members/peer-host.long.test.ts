@@ -3,9 +3,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
 import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.js';
 import { type Member, peerListenAddress, uncertifiedAddresses } from '../../../../wizard/plan/plan.js';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { plannedCluster } from '../../../support/local-cluster.js';
 import { execute } from '../../../support/programs.js';

@@ -1,9 +1,9 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import type { PreparedChanges } from '../../../../wizard/runtime/driver.js';
-import { findUnmountedDisk } from '../../../../wizard/runtime/local/mounts.js';
-import { judgeStarts } from '../../../../wizard/runtime/start-preflight.js';
+import type { PreparedChanges } from '../../../../wizard/members/runtime/driver.js';
+import { findUnmountedDisk } from '../../../../wizard/members/runtime/local/mounts.js';
+import { judgeStarts } from '../../../../wizard/members/runtime/start-preflight.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { onLinux } from '../../../support/required-tools.js';
 

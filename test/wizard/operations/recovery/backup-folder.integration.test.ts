@@ -3,9 +3,9 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
 import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.js';
 import { recordRestoredCluster } from '../../../../wizard/dir/restore-history.js';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
 import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';

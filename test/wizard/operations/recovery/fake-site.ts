@@ -8,7 +8,7 @@ import type {
   MemberState,
   ObservedCluster,
   RecoveryStep,
-} from '../../../../wizard/rollout/recovery/model.js';
+} from '../../../../wizard/members/rollout/recovery/model.js';
 import {
   appliedWritesOf,
   type Disk,

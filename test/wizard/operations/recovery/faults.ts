@@ -1,6 +1,6 @@
 // What happens to a cluster between two commands.
 
-import type { Random } from '../../rollout/random.js';
+import type { Random } from '../../members/rollout/random.js';
 import { type Machine, termOf } from './fake-network.js';
 import type { FakeSite } from './fake-site.js';
 

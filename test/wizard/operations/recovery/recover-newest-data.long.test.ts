@@ -2,9 +2,9 @@
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { stopMember, stopMembers } from '../../../../wizard/members/runtime/local/member-process.js';
 import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.js';
 import { memberSchema } from '../../../../wizard/plan/schema.js';
-import { stopMember, stopMembers } from '../../../../wizard/runtime/local/member-process.js';
 import { testEngine } from '../../../support/engines.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
 import { freePorts } from '../../../support/ports.js';

@@ -6,7 +6,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { summarizeSnapshot } from '../../../../cluster/snapshots.js';
-import { etcdEngine } from '../../../../wizard/engine/etcd.js';
+import { etcdEngine } from '../../../../wizard/members/engine/etcd.js';
 import { etcdctlWith } from '../../../support/etcdctl.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { freePorts } from '../../../support/ports.js';

@@ -1,6 +1,6 @@
 import test from 'ava';
+import { inspectKubeadmManifest } from '../../../../wizard/members/runtime/external/kubeadm-manifest.js';
 import { defaultPlan } from '../../../../wizard/plan/plan.js';
-import { inspectKubeadmManifest } from '../../../../wizard/runtime/external/kubeadm-manifest.js';
 import { kubeadmManifest, type ManifestChanges } from './kubeadm-manifest.js';
 
 const member = { name: 'node1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };

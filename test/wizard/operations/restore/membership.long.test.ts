@@ -1,8 +1,8 @@
 import { readFile, rm } from 'node:fs/promises';
 import test from 'ava';
+import { stopMember } from '../../../../wizard/members/runtime/local/member-process.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { stopMember } from '../../../../wizard/runtime/local/member-process.js';
-import { runtimeFor } from '../../../../wizard/runtime/runtimes.js';
 import { bothEngines } from '../../../support/engines.js';
 import { etcdctlAs } from '../../../support/etcdctl.js';
 import { discardData, succeed } from '../../../support/filled-clusters.js';

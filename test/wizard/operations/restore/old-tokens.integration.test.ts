@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { fetchPage } from '../../../../wizard/client/pages.js';
+import { fetchPage } from '../../../../wizard/members/client/pages.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { recordPlan } from '../../../support/record.js';

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeF
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { connectAsRoot } from '../../../../wizard/client/client.js';
+import { connectAsRoot } from '../../../../wizard/members/client/client.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { temporaryFolder } from '../../../support/folders.js';

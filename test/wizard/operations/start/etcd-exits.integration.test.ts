@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/runtime/log-patterns.js';
+import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/members/runtime/log-patterns.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { prepared } from '../../../support/prepared-cluster.js';
 import { requires } from '../../../support/required-tools.js';

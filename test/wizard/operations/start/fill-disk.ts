@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connectAsRoot } from '../../../../wizard/client/client.js';
+import { connectAsRoot } from '../../../../wizard/members/client/client.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 
 // As a process of its own: `put DIR` puts large values until one is not acknowledged and prints how many were;

@@ -2,7 +2,7 @@ import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { defaultKeyType } from '#pki';
 import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
-import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.js';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { runHere } from '../../../support/quorate.js';
 

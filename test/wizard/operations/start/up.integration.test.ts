@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
 import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-identity.js';
-import { stopAllMembers } from '../../../../wizard/runtime/local/member-process.js';
+import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
 import { main, quorate, runHere } from '../../../support/quorate.js';

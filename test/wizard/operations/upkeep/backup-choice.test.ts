@@ -1,6 +1,6 @@
 import test from 'ava';
-import { type BackupStamp, nextBackupStamp } from '../../../../wizard/client/backup-stamp.js';
 import type { PastRestore } from '../../../../wizard/dir/restore-history.js';
+import { type BackupStamp, nextBackupStamp } from '../../../../wizard/members/client/backup-stamp.js';
 import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
 import { fc } from '../../../support/fast-check.js';
 

@@ -1,6 +1,6 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
 import { succeed } from '../../../support/filled-clusters.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
 import { readState, writeState } from '../../../support/state.js';

@@ -3,12 +3,12 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { backupStampKey } from '../../../../wizard/client/backup-stamp.js';
-import { snapshotName } from '../../../../wizard/client/snapshot-save.js';
+import { backupStampKey } from '../../../../wizard/members/client/backup-stamp.js';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
+import type { HostUpkeepSettings } from '../../../../wizard/members/runtime/host-upkeep.js';
 import { collectEndpointStatus } from '../../../../wizard/operations/health/collect.js';
 import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.js';
 import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.js';
-import type { HostUpkeepSettings } from '../../../../wizard/runtime/host-upkeep.js';
 import { endsBroken } from '../../../support/final-checks/index.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { rootClient, type TestCluster } from '../../../support/local-cluster.js';

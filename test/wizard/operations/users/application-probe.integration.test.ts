@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { probeMembers } from '../../../../wizard/access/probes/members.js';
 import { applicationFiles } from '../../../../wizard/artifacts/application-kit.js';
 import { applicationProbe } from '../../../../wizard/operations/users/application-probe.js';
 import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
-import { probeMembers } from '../../../../wizard/probes/members.js';
 import { passedProbe, startStore } from '../../../interop/application-stores.js';
 import { requires } from '../../../support/required-tools.js';
 import { testWorkspace } from '../../../support/workspace.js';

@@ -1,6 +1,6 @@
 // The lines that Quorate prints for using a cluster. Each runs twice, in every shell and under every condition.
 // Only the large size has every pair of a shell and a condition.
-// Suggested quorate commands are checked in test/wizard/errors/, and the lines for hosts in test/servers/.
+// Suggested quorate commands are checked in test/wizard/util/errors/, and the lines for hosts in test/servers/.
 
 import assert from 'node:assert';
 import { cpSync, readFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 // Models the entry points of etcd images, and the options of `docker run`.
 
 import { isAbsolute, join, posix } from 'node:path';
-import type { EtcdVersion } from '../../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../../members/engine/etcd-flags.js';
 import { isResolved } from '../values.js';
 import { type LaunchContext, withUnresolvedInput } from './launch.js';
 

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { decodeText, hasUtf16Bom, PkiError, readBytes } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { type DoctorFinding, doctorSkippedFinding } from '../../finding.js';
 import { markTemplateValues } from '../values.js';
 import { detectSourceFormat, type SourceFormat, sourceFormats } from './format.js';

@@ -1,4 +1,4 @@
-import type { EtcdVersion } from '../../../engine/etcd-flags.js';
+import type { EtcdVersion } from '../../../members/engine/etcd-flags.js';
 import type { asRecord } from '../../../util/input.js';
 import type { UnitAccount } from './unit-account.js';
 

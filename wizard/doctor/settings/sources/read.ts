@@ -1,6 +1,6 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
-import { quorateOnlyFlags } from '../../../engine/etcd-flags.js';
+import { quorateOnlyFlags } from '../../../members/engine/etcd-flags.js';
 import { parseEnvironmentFile } from '../../../util/systemd-syntax.js';
 import { findLaunchesInScript } from './command.js';
 import { findLaunchesInCompose } from './compose.js';

@@ -1,6 +1,6 @@
 // Finds changes on the hosts that Quorate did not make. Pure.
 
-import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../runtime/driver.js';
+import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../members/runtime/driver.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange, manualChange } from '../../edits/change.js';
 

@@ -1,8 +1,8 @@
 import { type ApplyStep, computePendingSteps } from '../../../artifacts/apply.js';
-import { WizardError } from '../../../errors/errors.js';
+import type { PlannedRollout } from '../../../members/rollout/rollout.js';
+import type { Workspace } from '../../../members/workspace.js';
 import type { Member } from '../../../plan/plan.js';
-import type { PlannedRollout } from '../../../rollout/rollout.js';
-import type { Workspace } from '../../../workspace.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import type { DeployOptions } from '../../deploy/deploy.js';
 import { deployWithTakeover } from '../../takeover/takeover.js';
 import { stepsOfMember } from './phase.js';

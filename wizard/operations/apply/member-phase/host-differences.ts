@@ -1,8 +1,8 @@
 // Lists how the hosts' settings and files differ from the plan. Pure.
 
-import { formatRelease, type ReleaseName } from '../../../packaging/release.js';
-import type { MemberFacts } from '../../../runtime/driver.js';
-import { formatPlannedSetting, formatPresentValue } from '../../../runtime/setting-texts.js';
+import { formatRelease, type ReleaseName } from '../../../members/packaging/release.js';
+import type { MemberFacts } from '../../../members/runtime/driver.js';
+import { formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.js';
 import { formatNames } from '../../../util/format.js';
 import { automaticChange, type Change } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';

@@ -1,17 +1,17 @@
 // The interface of an apply's member phase, which depends on how Quorate controls the members.
 
 import type { LiveAccess } from '../../../access/drift.js';
+import type { Verification } from '../../../access/probes/verification.js';
 import type { ApplyStep } from '../../../artifacts/apply.js';
 import { memberTree } from '../../../dir/layout.js';
-import type { VersionComparison } from '../../../engine/version-comparison.js';
-import type { WizardError } from '../../../errors/errors.js';
-import type { ReleaseOptions } from '../../../packaging/release.js';
+import type { VersionComparison } from '../../../members/engine/version-comparison.js';
+import type { ReleaseOptions } from '../../../members/packaging/release.js';
+import { describePreparations } from '../../../members/rollout/describe.js';
+import type { MinorChange } from '../../../members/runtime/driver.js';
+import type { Workspace } from '../../../members/workspace.js';
 import type { Member, Plan } from '../../../plan/plan.js';
 import { quorumSize } from '../../../plan/plan.js';
-import type { Verification } from '../../../probes/verification.js';
-import { describePreparations } from '../../../rollout/describe.js';
-import type { MinorChange } from '../../../runtime/driver.js';
-import type { Workspace } from '../../../workspace.js';
+import type { WizardError } from '../../../util/errors/errors.js';
 import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
 import type { Change } from '../../edits/change.js';
 import { automaticChange, manualChange } from '../../edits/change.js';

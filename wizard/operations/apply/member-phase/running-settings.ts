@@ -3,13 +3,13 @@
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { flagToEnvName } from '#cluster/settings';
-import { responseTimeoutMs } from '../../../client/health.js';
-import { fetchPage, type TlsCredentials } from '../../../client/pages.js';
-import { rootTls } from '../../../client/versions.js';
 import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
+import { responseTimeoutMs } from '../../../members/client/health.js';
+import { fetchPage, type TlsCredentials } from '../../../members/client/pages.js';
+import { rootTls } from '../../../members/client/versions.js';
+import type { Workspace } from '../../../members/workspace.js';
 import { clientUrl, type Member } from '../../../plan/plan.js';
 import { parseJson } from '../../../util/input.js';
-import type { Workspace } from '../../../workspace.js';
 import { describeDifferentSettings } from '../../member-state/changed-settings.js';
 
 export interface RunningSettings {

@@ -1,20 +1,20 @@
 // Compares the version that a member reports with the one that it is meant to run.
 
 import coerce from 'semver/functions/coerce.js';
-import type { RespondingMember } from '../../../client/survey.js';
-import { quorateVersions } from '../../../client/versions.js';
+import type { RespondingMember } from '../../../members/client/survey.js';
+import { quorateVersions } from '../../../members/client/versions.js';
 import {
   checkUpgrade,
   findRejectedSettings,
   manualPreparations,
   minorOf,
   preparationsFor,
-} from '../../../engine/etcd-upgrades.js';
+} from '../../../members/engine/etcd-upgrades.js';
+import { imageVersion } from '../../../members/runtime/host-layout.js';
+import { podImage } from '../../../members/runtime/planned-release.js';
+import type { Workspace } from '../../../members/workspace.js';
 import { effectiveSettings, type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
-import { imageVersion } from '../../../runtime/host-layout.js';
-import { podImage } from '../../../runtime/planned-release.js';
 import { version } from '../../../version.js';
-import type { Workspace } from '../../../workspace.js';
 import { type Change, manualChange, refusedChange } from '../../edits/change.js';
 
 /**

@@ -1,4 +1,4 @@
-import type { Workspace } from '../../../workspace.js';
+import type { Workspace } from '../../../members/workspace.js';
 import type { LiveMembers } from '../../member-state/live.js';
 import { localMembers } from './local.js';
 import { manualMembers } from './manual.js';

@@ -5,10 +5,10 @@ import { compareAccess, declaredAccess, type RoleComparison, type UserComparison
 import { formatPermissions } from '../../../access/format-keys.js';
 import { formatRole } from '../../../access/preview.js';
 import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
-import { engineFor } from '../../../engine/engines.js';
-import { command } from '../../../errors/hints.js';
+import { engineFor } from '../../../members/engine/engines.js';
 import { entryPath } from '../../../plan/differences.js';
 import { type Plan, rootUserAndRole, type User, usersOf } from '../../../plan/plan.js';
+import { command } from '../../../util/errors/hints.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import { automaticChange, type Change } from '../../edits/change.js';
 import { userRemoval } from '../access.js';

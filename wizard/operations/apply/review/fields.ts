@@ -1,6 +1,6 @@
 // Describes an edited field by its path alone. Values are left out, because they may be secrets.
 
-import { command } from '../../../errors/hints.js';
+import { command } from '../../../util/errors/hints.js';
 import { escapeInvisible } from '../../../util/format.js';
 import { automaticChange, type Change, manualChange } from '../../edits/change.js';
 

@@ -1,10 +1,10 @@
 // The edits that `apply` refuses for any existing cluster, as far as two plans show them.
 
-import { command } from '../../../errors/hints.js';
+import { otherAccountHint } from '../../../members/runtime/hints.js';
 import { entryPath } from '../../../plan/differences.js';
 import { type Member, type Plan, peerUrl } from '../../../plan/plan.js';
 import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.js';
-import { otherAccountHint } from '../../../runtime/hints.js';
+import { command } from '../../../util/errors/hints.js';
 import { manualChange, refusedChange } from '../../edits/change.js';
 import type { ListedChange } from './fields.js';
 

@@ -4,9 +4,9 @@ import { EtcdClient, type MemberStatus } from '#cluster';
 import { readClientFiles, readText } from '#pki';
 import { describeEndedGrant, endPassedGrants } from '../../../access/end-dates.js';
 import { importHostCopy } from '../../../access/migrations/host-copies.js';
-import { isUnavailable } from '../../../client/client.js';
-import { requestStatus, serves } from '../../../client/survey.js';
 import type { Session } from '../../../dir/session.js';
+import { isUnavailable } from '../../../members/client/client.js';
+import { requestStatus, serves } from '../../../members/client/survey.js';
 import type { HostInstallation } from './installation.js';
 import { exchangeRevocationList } from './revocation-list.js';
 

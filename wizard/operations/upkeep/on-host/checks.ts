@@ -3,8 +3,8 @@
 import { statfs } from 'node:fs/promises';
 import { type Certificate, renewalTime } from '#pki';
 import { caAnnouncementTime, dueTime } from '../../../certificates/due.js';
-import { WizardError } from '../../../errors/errors.js';
-import { describeLowDisk, lowDiskBytes } from '../../../runtime/host-disks.js';
+import { describeLowDisk, lowDiskBytes } from '../../../members/runtime/host-disks.js';
+import { WizardError } from '../../../util/errors/errors.js';
 
 export async function checkFreeSpace(folder: string): Promise<void> {
   const { bavail, bsize } = await statfs(folder);

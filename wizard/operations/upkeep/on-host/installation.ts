@@ -5,10 +5,10 @@ import { parseEnv } from 'node:util';
 import { type Certificate, isSignedBy, pathExists, readCertificate, readCertificates, readTextIfPresent } from '#pki';
 import { authorityKeyId } from '../../../dir/cluster-authorities.js';
 import { memberFiles, upkeepFiles } from '../../../dir/layout.js';
-import { WizardError } from '../../../errors/errors.js';
+import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../members/runtime/host-upkeep.js';
 import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../../plan/address.js';
 import type { EngineName } from '../../../plan/plan.js';
-import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../runtime/host-upkeep.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { parseJson } from '../../../util/input.js';
 
 export const defaultHostFolder = '/etc/quorate';

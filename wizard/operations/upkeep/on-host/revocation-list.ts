@@ -10,10 +10,10 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type EtcdClient, putOperation } from '#cluster';
 import { isNewerCrl, publicMode, readBytes, readCertificates, replaceFile } from '#pki';
-import { responseTimeoutMs } from '../../../client/health.js';
 import { readCrlSummary } from '../../../dir/authority-history.js';
 import { crlFileName, maxCrlBytes, memberFiles } from '../../../dir/layout.js';
-import { deployLockPath } from '../../../runtime/host-upkeep.js';
+import { responseTimeoutMs } from '../../../members/client/health.js';
+import { deployLockPath } from '../../../members/runtime/host-upkeep.js';
 import type { HostInstallation } from './installation.js';
 
 /** It has no leading slash, so a revoked user with access to `/` can't keep deleting it through the outdated member. */

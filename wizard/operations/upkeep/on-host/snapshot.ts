@@ -1,10 +1,10 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { SnapshotStatus } from '#cluster/snapshots';
-import { writeSnapshot } from '../../../client/snapshot-save.js';
 import { findProcessesByEnv } from '../../../dir/process-identity.js';
-import { enginesByName } from '../../../engine/engines.js';
-import { WizardError } from '../../../errors/errors.js';
+import { writeSnapshot } from '../../../members/client/snapshot-save.js';
+import { enginesByName } from '../../../members/engine/engines.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import type { HostInstallation } from './installation.js';
 
 /**

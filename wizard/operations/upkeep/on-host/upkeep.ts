@@ -16,18 +16,24 @@ import {
   readClientFiles,
   replaceFile,
 } from '#pki';
-import { defragmentSequentially } from '../../../client/maintenance.js';
-import { type EndpointStatus, isLeader, requestStatus, respondingMembers, serves } from '../../../client/survey.js';
+import type { Session } from '../../../dir/session.js';
+import { otherEndpoints } from '../../../doctor/members.js';
+import { isFragmented } from '../../../doctor/metrics.js';
+import { defragmentSequentially } from '../../../members/client/maintenance.js';
+import {
+  type EndpointStatus,
+  isLeader,
+  requestStatus,
+  respondingMembers,
+  serves,
+} from '../../../members/client/survey.js';
 import {
   lastBackupTime,
   readUpkeepReports,
   type UpkeepReport,
   writeUpkeepReport,
-} from '../../../client/upkeep-reports.js';
-import type { Session } from '../../../dir/session.js';
-import { otherEndpoints } from '../../../doctor/members.js';
-import { isFragmented } from '../../../doctor/metrics.js';
-import { exporterFolder, type HostUpkeepSettings } from '../../../runtime/host-upkeep.js';
+} from '../../../members/client/upkeep-reports.js';
+import { exporterFolder, type HostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
 import { formatMegabytes } from '../../../util/format.js';
 import { uploadDirCopy } from '../backups.js';
 import { compactOldHistory } from '../compact.js';

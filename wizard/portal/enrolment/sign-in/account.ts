@@ -1,8 +1,8 @@
 import { looksLikeHost } from '#pki';
 import type { PortalFile } from '../../../artifacts/portal.js';
-import { WizardError } from '../../../errors/errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { userNameRule } from '../../../plan/rules.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { quoteValue } from '../../../util/format.js';
 import { valueAt } from '../../../util/input.js';
 import { type Claims, claimAt, claimValues } from '../claims.js';

@@ -1,7 +1,7 @@
 // The steps of a sign-in, for browsers and terminals.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { generateInvitationCode, normalizeCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';
 import { Sessions } from '../../sessions.js';

@@ -1,7 +1,7 @@
 // Distinguishes a provider's rejection of a user from a provider failure or a misconfiguration.
 
 import * as oidc from 'openid-client';
-import { WizardError } from '../../../errors/errors.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { valueAt } from '../../../util/input.js';
 import { noAccessError } from './account.js';
 

@@ -8,9 +8,9 @@ import {
   rolesOfGroups,
 } from '../../../access/records/people.js';
 import { timeAfterRemoval } from '../../../access/records/revocations.js';
-import { WizardError } from '../../../errors/errors.js';
 import type { SignInSettings } from '../../../plan/plan.js';
 import { defaultCheckMinutes } from '../../../plan/values.js';
+import { WizardError } from '../../../util/errors/errors.js';
 import { formatTimestamp } from '../../../util/format.js';
 import { generateInvitationCode, hashCode } from '../../codes.js';
 import type { PortalContext } from '../../context.js';

@@ -1,0 +1,41 @@
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { releaseInstallPath } from '../../../../wizard/members/packaging/archive.js';
+import { version } from '../../../../wizard/version.js';
+import { etcdctlWith } from '../../../support/etcdctl.js';
+import { temporaryFolder } from '../../../support/folders.js';
+import { freePort } from '../../../support/ports.js';
+import { executeOnline } from '../../../support/programs.js';
+import { main } from '../../../support/quorate.js';
+import { requires } from '../../../support/required-tools.js';
+import { until } from '../../../support/wait.js';
+
+// Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and
+// libatomic1-arm64-cross.
+
+requires('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
+  const folder = temporaryFolder(t);
+  const archive = join(folder, 'quorate.tar.gz');
+  await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {
+    XDG_CACHE_HOME: folder,
+    NODEJS_ORG_MIRROR: process.env.NODEJS_ORG_MIRROR?.replace(/^offline:$/, ''),
+  });
+  execFileSync('tar', ['-xzf', archive, '-C', folder]);
+
+  const home = join(folder, releaseInstallPath(version()));
+  const [client, peer] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
+  const flags = [
+    `--data-dir=${folder}/data`,
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+  ];
+  const command = ['-L', '/usr/aarch64-linux-gnu', join(home, 'bin/node'), join(home, 'bin/quorate'), 'serve'];
+  const member = spawn('qemu-aarch64-static', [...command, ...flags], { stdio: ['ignore', 'ignore', 'inherit'] });
+  const exited = once(member, 'exit');
+  t.teardown(() => member.kill('SIGKILL') && exited);
+  const etcdctl = etcdctlWith([`--endpoints=${client}`]);
+  await until('the member accepts a put', async () => (await etcdctl('put', 'hello', 'arm64')).startsWith('OK\n'));
+  t.is(await etcdctl('get', 'hello'), 'hello\narm64\n');
+});

@@ -1,0 +1,35 @@
+import test from 'ava';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
+import { RolloutExecutor } from '../../../../wizard/members/rollout/executor.js';
+import { observeCluster } from '../../../../wizard/members/rollout/observe.js';
+import { LocalDriver } from '../../../../wizard/members/runtime/local/driver.js';
+import { appliedCluster } from '../../../support/local-cluster.js';
+import { testWorkspace } from '../../../support/workspace.js';
+
+test('a restart is refused if the leader has failed since it was planned, and the error names the leader', async (t) => {
+  const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  const { dir } = cluster;
+  const plan = await previewPlanEdit({ dir }, (text) => text);
+  const workspace = testWorkspace(dir, plan);
+  const { members: observed } = await observeCluster(workspace, plan.members, []);
+  const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });
+  const executor = new RolloutExecutor(workspace, driver, await driver.inspect(), observed);
+
+  const [leader, next] = [true, false].map(
+    (leads) => observed.find(({ isLeader }) => isLeader === leads)?.name ?? '',
+  ) as [string, string];
+  const pid = cluster.pid(next);
+  await cluster.kill(leader);
+  const restart = () =>
+    executor.run({ phases: [[{ kind: 'restart', member: next, scope: 'settings' }]], deferred: [] });
+  await t.throwsAsync(restart, {
+    message: `${next} was not restarted: without ${leader}, the cluster would lose its quorum`,
+  });
+  t.is(cluster.pid(next), pid);
+
+  // As the hint says.
+  t.is((await cluster.run(['up', '-d'])).code, 0);
+  await restart();
+  t.not(cluster.pid(next), pid);
+});

@@ -1,0 +1,14 @@
+import { findSpelling } from '../../../../../wizard/ui/cli/catalogue/aliases.js';
+import { addGlobalOptions, addSyntax, LenientParser } from '../../../../../wizard/ui/cli/syntax.js';
+
+/**
+ * Parses a command line with the catalogue's syntax, without running it.
+ * @throws if it is not valid
+ */
+export function parseOnly(args: readonly string[]): void {
+  const { command, words = [] } = findSpelling(args.filter((arg) => !arg.startsWith('-'))) ?? {};
+  if (command === undefined || command.kind === 'passed') throw new Error(`no command: ${args.join(' ')}`);
+  const parser = addSyntax(addGlobalOptions(new LenientParser()), command);
+  const [error] = parser.parse(args.slice(words.length), { from: 'user' }).errors;
+  if (error !== undefined) throw new Error(error.what);
+}

@@ -1,0 +1,58 @@
+// Keeps new clusters off the versions of etcd that do not enforce permissions.
+
+import type { Session } from '../../dir/session.js';
+import type { Plan } from '../../plan/plan.js';
+import { WizardError } from '../../util/errors/errors.js';
+import type { Finding } from '../../util/errors/finding.js';
+import { engineFor } from './engines.js';
+import { defaultEtcdVersion } from './etcd-versions.js';
+
+/**
+ * Internal: Quorate's own tests run on their distribution's etcd, and name its exact version in this variable. It then
+ * counts as accepted, and `doctor` only notes it.
+ */
+export const testedEtcdVariable = 'QUORATE_TEST_ACCEPTED_ETCD';
+
+export const isTestedEtcd = (version: string): boolean => process.env[testedEtcdVariable] === version;
+
+/** The versions that a new cluster gets without a question. */
+export const acceptedEtcdVersions = ({ cluster }: Plan): string[] =>
+  [cluster.etcdVersion, process.env[testedEtcdVariable]].flatMap((version) => version || []);
+
+/** Says how members on hosts get a version without the flaw. */
+export function fixedEtcdOnHosts({ cluster }: Plan): string {
+  if (cluster.etcdPath !== undefined) return `install etcd ${defaultEtcdVersion} at ${cluster.etcdPath}`;
+  if (cluster.etcdVersion !== undefined) return `set cluster.etcdVersion to ${defaultEtcdVersion}`;
+  return `pass --etcd ${defaultEtcdVersion} to init or deploy, which installs a fixed etcd`;
+}
+
+export const fixedLocalEtcd = `put etcd ${defaultEtcdVersion} first in PATH, or use the included store`;
+
+/**
+ * Words the refusal of a new cluster with this version, whether or not it is accepted. Empty if it has no flaw.
+ * @param remedy - How to get a fixed etcd.
+ */
+export const describeFlawedEtcd = (plan: Plan, version: string, remedy: string): readonly Finding[] =>
+  engineFor(plan)
+    .versionWarnings(version)
+    .map(({ what }) => ({
+      what,
+      hint: `${remedy}; to use ${version} anyway, name it in the plan: --set cluster.etcdVersion=${version} with init or apply`,
+    }));
+
+/**
+ * Call it before the first change for a new cluster. `--yes` is no confirmation, because scripts pass it to every
+ * command.
+ * @param version - The version that a member would run. Undefined if it is unknown.
+ * @throws {@link WizardError} `plan-refused` unless the plan names the version, or the user confirms it at a terminal.
+ */
+export async function refuseFlawedEtcd(
+  { plan, confirmRisk }: Pick<Session, 'confirmRisk'> & { readonly plan: Plan },
+  version: string | undefined,
+  remedy: string,
+): Promise<void> {
+  if (version === undefined || acceptedEtcdVersions(plan).includes(version)) return;
+  const [flaw] = describeFlawedEtcd(plan, version, remedy);
+  if (flaw === undefined || (await confirmRisk?.(`${flaw.what}. Create the cluster with it anyway?`))) return;
+  throw new WizardError('plan-refused', flaw.what, { hint: flaw.hint });
+}

@@ -1,0 +1,30 @@
+import { recordRestoredCluster } from '../../dir/restore-history.js';
+import { recordRevisionSettled } from '../../dir/restore-record.js';
+import type { Session } from '../../dir/session.js';
+import { WizardError } from '../../util/errors/errors.js';
+import type { Engine } from './engine.js';
+
+/**
+ * Call before any member stops.
+ * @param folder - a member's restored data
+ * @param version - of the engine that will run on it; undefined if it is unknown
+ * @throws {@link WizardError} `files-refused` if that version can't start on the data
+ */
+export async function requireReadableData(engine: Engine, folder: string, version: string | undefined): Promise<void> {
+  if (version === undefined) return;
+  const [finding] = engine.checkRestoredData(await engine.storageVersion(folder), version);
+  if (finding !== undefined)
+    throw new WizardError('files-refused', `${finding.what}; no member was changed`, { hint: finding.hint });
+}
+
+/**
+ * Call once all members have the restored data, and before they start.
+ * @param folder - one member's copy
+ */
+export async function recordRestoredData(
+  { dir, now, engine }: Pick<Session, 'dir' | 'now'> & { readonly engine: Engine },
+  folder: string,
+): Promise<void> {
+  await recordRestoredCluster(dir, (await engine.clusterId(folder)) ?? '', now());
+  await recordRevisionSettled(dir);
+}

@@ -1,0 +1,68 @@
+// What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
+
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import type { ReleaseOptions } from '../packaging/release.js';
+import type { ChangeScope } from '../runtime/driver.js';
+import type { Workspace } from '../workspace.js';
+import { blockedSteps, incompleteRolloutError, type PlannedRollout, retryHint, rollOut } from './rollout.js';
+
+/** A delivery that lacks nothing but the hosts that could not be used. */
+export class UnreachedHostsError extends WizardError {
+  /** Whether any host has the changes. */
+  readonly isPartial: boolean;
+
+  constructor({ code, message, hint }: WizardError, isPartial: boolean) {
+    super(code, message, { hint });
+    this.isPartial = isPartial;
+  }
+}
+
+/**
+ * Delivers the changes in these scopes to the members that Quorate manages. Unreachable hosts do not block the others.
+ * @returns undefined if Quorate does not manage the members
+ * @throws {@link WizardError} naming the hosts that still lack certificates, and like `rollOut`
+ */
+export async function deliverChanges(
+  workspace: Workspace,
+  allowed: readonly ChangeScope[],
+  release: ReleaseOptions = {},
+): Promise<PlannedRollout | undefined> {
+  const { plan, dir, runtime } = workspace;
+  if ((await runtime.driver.manager(dir)) === 'user') return undefined;
+  const scopes = new Set(allowed);
+  const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
+  const lacking = (await runtime.driver.pendingChanges(dir))
+    .filter(({ scope }) => scope === 'certificates')
+    .map(({ member }) => member);
+  const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));
+  const blocked = blockedSteps(rollout, scopes);
+  const hint = blocked.some(({ reason }) => reason === 'scope')
+    ? `${runtime.texts.start}, then run the same command again`
+    : `${retryHint(failed)}; ${command('upkeep')} and ${command('deploy --certificates')} also deliver certificates`;
+  const error = incompleteRolloutError(failed, blocked, hint);
+  if (error === undefined) return rollout;
+  if (error.code !== 'host-failed' || blocked.some(({ reason }) => reason !== 'host')) throw error;
+  throw new UnreachedHostsError(
+    error,
+    rollout.facts.some(({ failure }) => failure === undefined),
+  );
+}
+
+/**
+ * Restarts all members one at a time, which closes their connections.
+ * @returns false if some could not be restarted
+ */
+export async function restartMembers(workspace: Workspace): Promise<boolean> {
+  const scopes = new Set<ChangeScope>(['certificates']);
+  const rollout = await rollOut(workspace, { members: workspace.plan.members, scopes, restart: 'certificates' });
+  return blockedSteps(rollout, scopes).length === 0 && rollout.facts.every(({ failure }) => failure === undefined);
+}
+
+/** Starts a member that a killed command has stopped in the middle of its restart. */
+export async function resumeRestart(workspace: Workspace): Promise<void> {
+  const { plan, dir, runtime } = workspace;
+  const stopped = await runtime.driver.stoppedMembers(dir);
+  const members = plan.members.filter(({ name }) => stopped.includes(name));
+  if (members.length === 1) await rollOut(workspace, { members, scopes: new Set(['certificates']) });
+}

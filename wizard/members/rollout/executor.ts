@@ -1,0 +1,278 @@
+// Executes the phases of a rollout or a recovery. All rolling restarts are implemented here.
+
+import assert from 'node:assert';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { restoredFolder } from '../../dir/layout.js';
+import { readRestoreRecord } from '../../dir/restore-record.js';
+import { waitOptions } from '../../dir/session.js';
+import { deleteRestoredData, markReplacingData } from '../../dir/staged-data.js';
+import type { Member } from '../../plan/plan.js';
+import { combineSignals } from '../../util/combine-signals.js';
+import { mapConcurrent } from '../../util/concurrent.js';
+import { WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import { beginWork } from '../../util/errors/work.js';
+import { withRootClient } from '../client/client.js';
+import { notHealthyError, pollHealth, verifyRestoredRevision } from '../client/health.js';
+import { withAdvancingLog } from '../client/idle-log.js';
+import { promoteLearner, updatePeerUrls } from '../client/membership.js';
+import { dropConnections } from '../client/transport.js';
+import { recordRestoredData } from '../engine/restored-data.js';
+import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.js';
+import type { Workspace } from '../workspace.js';
+import { progressText } from './describe.js';
+import type { ObservedState, Rollout } from './model.js';
+import { observeCluster } from './observe.js';
+import { abandonDowngrade, cancelDowngrade, preparations } from './preparation.js';
+import { canRestart, hasQuorum } from './quorum.js';
+import { rollbackError } from './rollback-error.js';
+
+/** The client is recreated after this time, because the route to members may be known only once they listen. */
+const reconnectMs = 3_000;
+/** A member that served a moment ago may be in an election. */
+const quorumTimeoutMs = 20_000;
+const quorumPollMs = 250;
+
+function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
+  const down = observed.flatMap((each) => (each.role === 'voter' && !each.isServing ? each.name : [])).join(', ');
+  return new WizardError('unhealthy', `${name} was not restarted: without ${down}, the cluster would lose its quorum`, {
+    hint: `start ${down}, then run the same command again`,
+  });
+}
+
+export class RolloutExecutor {
+  /** The steps that have been performed, and not rolled back. */
+  done: RolloutStep[] = [];
+  readonly #workspace: Workspace;
+  readonly #driver: RolloutDriver;
+  readonly #facts: readonly MemberFacts[];
+  /** The plan's members, with the addresses at which they run. */
+  readonly #addresses: Map<string, Member>;
+  /** The members that are restarted one at a time. */
+  readonly #serving: Set<string>;
+  readonly #hadQuorum: boolean;
+  #hasBegun = false;
+
+  constructor(workspace: Workspace, driver: RolloutDriver, facts: readonly MemberFacts[], observed: ObservedState) {
+    this.#workspace = workspace;
+    this.#driver = driver;
+    this.#facts = facts;
+    this.#addresses = new Map(
+      [...workspace.plan.members, ...facts.map(({ present }) => present)].map((member) => [member.name, member]),
+    );
+    this.#serving = new Set(observed.filter(({ isServing }) => isServing).map(({ name }) => name));
+    this.#hadQuorum = hasQuorum(observed);
+  }
+
+  /**
+   * @throws {@link WizardError} `unhealthy`, `host-failed`, `host-unfit`
+   * @throws {@link ClusterError}
+   */
+  async run({ phases }: Rollout): Promise<void> {
+    const { signal, report } = this.#workspace;
+    for (const phase of phases) {
+      signal.throwIfAborted();
+      beginWork();
+      // A release that fails its test leaves the hosts as they were.
+      if (phase[0]?.kind !== 'stage-release') await this.#begin();
+      report.progress(progressText(phase));
+      await this.#runPhase(phase).finally(dropConnections);
+      this.done.push(...phase);
+    }
+    await this.#begin();
+  }
+
+  async #begin(): Promise<void> {
+    if (!this.#hasBegun) await this.#driver.begin();
+    this.#hasBegun = true;
+  }
+
+  #planned(name: string): Member {
+    const member = this.#workspace.plan.members.find((each) => each.name === name);
+    assert(member, `${name} is not in the plan`);
+    return member;
+  }
+
+  #withClient<Result>(work: Parameters<typeof withRootClient<Result>>[2]): Promise<Result> {
+    const { plan, dir } = this.#workspace;
+    // Members that served come first, so that a host that is down costs no timeout.
+    const members = [...this.#addresses.values()].sort(
+      (a, b) => Number(this.#serving.has(b.name)) - Number(this.#serving.has(a.name)),
+    );
+    return withRootClient({ ...plan, members }, dir, work);
+  }
+
+  async #runPhase(phase: readonly RolloutStep[]): Promise<void> {
+    const workspace = this.#workspace;
+    const names = phase.map(({ member }) => member);
+    const members = names.map((name) => this.#planned(name));
+    switch (phase[0]?.kind) {
+      case 'save-snapshot':
+      case 'save-raft-snapshot':
+      case 'check-v2-store':
+      case 'enable-downgrade':
+        return this.#prepare(phase[0], names);
+      case 'cancel-downgrade':
+        return this.#withClient((client) => abandonDowngrade({ workspace, client, members }));
+      case 'update-peer-url':
+        await this.#checkQuorum(names);
+        return this.#withClient((client) => updatePeerUrls(client, members, waitOptions(workspace)));
+      case 'verify':
+        return this.#verify(names);
+      case 'promote':
+        for (const member of members)
+          await this.#withClient((client) => promoteLearner(client, member, waitOptions(workspace)));
+        // etcd can be promoted seconds before it serves clients.
+        return this.#verify(names);
+      case 'stop':
+        if (phase[0].scope === 'data') await markReplacingData(workspace.dir);
+        return this.#driver.perform(phase as readonly HostStep[]);
+      case 'replace-data':
+        await this.#driver.perform(phase as readonly HostStep[]);
+        await recordRestoredData(workspace, join(workspace.dir, restoredFolder, phase[0].member));
+        return deleteRestoredData(workspace.dir);
+      case 'start':
+      case 'force-new-cluster':
+      case 'restart':
+      case 'take-over':
+        if (phase[0].kind === 'restart' || phase[0].kind === 'take-over') await this.#checkQuorum(names);
+        for (const member of members) this.#addresses.set(member.name, member);
+        return this.#driver
+          .perform(phase as readonly HostStep[])
+          .catch((error: unknown) => this.#recover(names, error));
+      default:
+        return this.#driver.perform(phase as readonly HostStep[]);
+    }
+  }
+
+  #prepare({ kind, version }: Extract<RolloutStep, { version: string }>, names: readonly string[]): Promise<void> {
+    const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
+    const site = { workspace: this.#workspace, driver: this.#driver, members, version };
+    return this.#withClient((client) => preparations[kind]({ ...site, client }));
+  }
+
+  #observe = async (): Promise<ObservedState> =>
+    (await observeCluster(this.#workspace, [...this.#addresses.values()], [])).members;
+
+  /** Rechecks the quorum, because another member may have failed while the rollout awaited confirmation. */
+  async #checkQuorum([name, ...others]: readonly string[]): Promise<void> {
+    if (name === undefined || others.length > 0 || this.#serving.size === 0) return;
+    const deadline = performance.now() + quorumTimeoutMs;
+    for (;;) {
+      const observed = await this.#observe();
+      const isLate = performance.now() > deadline;
+      // During an election no member serves, so it is unknown which ones the quorum needs.
+      const mayBeElecting = this.#hadQuorum && !hasQuorum(observed) && !isLate;
+      if (!mayBeElecting && canRestart(observed, name)) return;
+      if (isLate) throw quorumAtRiskError(name, observed);
+      await delay(quorumPollMs, undefined, { signal: this.#workspace.signal });
+    }
+  }
+
+  #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const { plan, dir } = this.#workspace;
+    const members = [...this.#addresses.values()];
+    return withAdvancingLog({ ...plan, members }, dir, () => this.#pollUntilHealthy(names, signal));
+  }
+
+  async #pollUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
+    const { dir, runtime } = this.#workspace;
+    const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
+    const deadline = performance.now() + runtime.driver.startTimeoutMs;
+    for (;;) {
+      const reasons = await this.#withClient((client) =>
+        pollHealth(client, members, { timeoutMs: reconnectMs, signal }),
+      );
+      if (reasons.size === 0) return;
+      if (performance.now() > deadline) throw notHealthyError(reasons, dir, runtime.driver.startTimeoutMs);
+    }
+  }
+
+  async #verify(names: readonly string[]): Promise<void> {
+    const ended = new AbortController();
+    const signal = combineSignals([this.#workspace.signal, ended.signal]);
+    await Promise.race([
+      this.#waitUntilHealthy(names, signal),
+      ...names.map((name) => this.#driver.watchForFailure(name, signal)),
+    ])
+      .finally(() => ended.abort())
+      .then(() => mapConcurrent(names, async (name) => this.#driver.awaitStarted?.(name)))
+      .catch((error: unknown) => this.#recover(names, error));
+    if (this.done.some(({ kind }) => kind === 'replace-data')) await this.#verifyRestored(names);
+    await mapConcurrent(names, (name) => this.#driver.confirm(name));
+    for (const name of names) this.#serving.add(name);
+  }
+
+  async #verifyRestored(names: readonly string[]): Promise<void> {
+    const { dir, signal } = this.#workspace;
+    const revision = (await readRestoreRecord(dir))?.restoredRevision ?? 0;
+    await this.#withClient((client) =>
+      verifyRestoredRevision(
+        client,
+        names.map((name) => this.#planned(name)),
+        revision,
+        signal,
+      ),
+    );
+  }
+
+  /** Reports why members are unhealthy, and rolls back the release or the settings with which they do not start. */
+  async #recover(names: readonly string[], error: unknown): Promise<never> {
+    const { signal } = this.#workspace;
+    signal.throwIfAborted();
+    if (!(error instanceof WizardError)) throw error;
+    await this.#cancelOwnDowngrade();
+    const observed = await this.#observe();
+    const badChanges = await this.#findBadChanges(names);
+    const misconfigured = names.filter((name) => badChanges.get(name) !== undefined);
+    const isServing = (name: string): boolean => observed.some((each) => each.name === name && each.isServing);
+    const failed = names.filter((name) => misconfigured.includes(name) || !isServing(name));
+    const cause = await this.#driver.explain(failed);
+    const upgraded = failed.filter(
+      (name) =>
+        badChanges.get(name) === 'release' ||
+        this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
+    );
+    if (upgraded.length > 0) throw await this.#rollBack(upgraded, 'release', error);
+    if (misconfigured.length > 0) throw await this.#rollBack(misconfigured, 'settings', error);
+    const isReplaceable = hasQuorum(observed) && failed.length > 0 && error.code === 'unhealthy';
+    const hint =
+      cause ??
+      (isReplaceable
+        ? `if its log says that its data is lost, damaged or of another cluster: ${command('member replace', ...failed.slice(0, 1))}`
+        : error.hint);
+    throw new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
+  }
+
+  async #cancelOwnDowngrade(): Promise<void> {
+    if (this.done.some(({ kind }) => kind === 'enable-downgrade')) await this.#withClient(cancelDowngrade);
+  }
+
+  async #findBadChanges(names: readonly string[]): Promise<ReadonlyMap<string, 'release' | 'settings' | undefined>> {
+    // After a recovery or a restore, the earlier settings may not fit the data.
+    if (this.done.some(({ kind }) => ['stop', 'archive-data', 'force-new-cluster'].includes(kind))) return new Map();
+    return new Map(
+      await mapConcurrent(names, async (name) => [name, await this.#driver.findBadChange?.(name)] as const),
+    );
+  }
+
+  async #rollBack(names: readonly string[], change: 'release' | 'settings', cause: WizardError): Promise<WizardError> {
+    // The hosts lack these settings again, which DIR has to record.
+    const isUndone = ({ kind, scope, member }: RolloutStep): boolean =>
+      kind === 'upload' && scope === 'settings' && names.includes(member);
+    this.done = this.done.filter((step) => !isUndone(step));
+    const outcome = await mapConcurrent(names, (name) => this.#driver.rollBack(name))
+      .then(() => this.#waitUntilHealthy(names, this.#workspace.signal))
+      .then(
+        () => `rolled back to the previous ${change}; the cluster is healthy`,
+        (error: Error) => `the rollback to the previous ${change} failed too: ${error.message}`,
+      );
+    // The first attempt fails if the cluster needs these members for its quorum.
+    await this.#cancelOwnDowngrade();
+    // Further lines are the member's log, which has been printed already.
+    const [reason] = cause.message.split('\n');
+    const summary = `${names.join(', ')} failed with the new ${change}: ${reason}\n${outcome}`;
+    return rollbackError(this.#workspace.plan, this.#facts, { members: names, summary }, cause);
+  }
+}

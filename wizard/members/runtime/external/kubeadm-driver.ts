@@ -1,0 +1,127 @@
+import assert from 'node:assert';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { pathExists } from '#pki';
+import { hostScript } from '#templates';
+import { requireSameCa } from '../../../dir/adopted-ca.js';
+import { restoredFolder } from '../../../dir/layout.js';
+import type { Session } from '../../../dir/session.js';
+import type { Member, Plan } from '../../../plan/plan.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { engineFor } from '../../engine/engines.js';
+import { requireReadableData } from '../../engine/restored-data.js';
+import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
+import type { HostStep, MemberFacts, RolloutDriver, RolloutRequest } from '../driver.js';
+import type { RunOptions } from '../ssh/channel.js';
+import { openRootShell, type RootShell, readHostFiles } from '../ssh/root-shell.js';
+import { inspectKubeadmManifest, type KubeadmPod } from './kubeadm-manifest.js';
+
+const uploadTimeoutMs = 30 * 60_000;
+const actions: Partial<Record<HostStep['kind'], string>> = { stop: 'stop', 'replace-data': 'use_data', start: 'start' };
+
+/**
+ * The rollout driver that restores a snapshot into the etcd that kubeadm runs. It changes only the data, and stops a
+ * member by moving its manifest away.
+ */
+export class KubeadmDriver implements RolloutDriver {
+  readonly #context: Session & { readonly plan: Plan };
+  readonly #manifests: string;
+  readonly #members: readonly Member[];
+  readonly #shells = new Map<string, RootShell>();
+  readonly #pods = new Map<string, KubeadmPod>();
+
+  constructor(context: Session & { readonly plan: Plan }, manifests: string, { members }: RolloutRequest) {
+    this.#context = context;
+    this.#manifests = manifests;
+    this.#members = members;
+  }
+
+  #run(name: string, action: string, options: Partial<RunOptions> = {}): Promise<string> {
+    const { signal } = this.#context;
+    const shell = this.#shells.get(name);
+    const member = this.#members.find((each) => each.name === name);
+    assert(shell && member, `${name} was not inspected`);
+    const data = action === 'inspect' ? '' : this.#pods.get(name)?.dataFolder;
+    assert(data !== undefined, `the data folder of ${name} is unknown`);
+    return shell.run(hostScript('kubeadm'), ['etcd', '', data, this.#manifests, String(member.clientPort), action], {
+      signal,
+      ...options,
+    });
+  }
+
+  /**
+   * Fails unless the host has DIR's CA. A cluster with another CA would reject DIR's certificates, and so would be
+   * mistaken for a failed cluster.
+   */
+  async #requireOwnCa({ name }: Member, shell: RootShell): Promise<void> {
+    const { plan, dir, signal } = this.#context;
+    const folder = `${plan.cluster.kubeadm?.pki}/etcd`;
+    const ca = (await readHostFiles(shell, folder, ['ca.crt'], signal)).get('ca.crt');
+    if (ca === undefined)
+      throw new WizardError('host-unfit', `${name}: ${folder}/ca.crt does not exist`, {
+        hint: 'set cluster.kubeadm.pki in the plan, and apply it',
+      });
+    await requireSameCa(dir, ca, `${folder}/ca.crt on ${name}`);
+  }
+
+  /** Inspects every host, since a restore needs them all. They are inspected sequentially, because ssh may prompt. */
+  async inspect(): Promise<readonly MemberFacts[]> {
+    const { plan, dir } = this.#context;
+    const facts: MemberFacts[] = [];
+    for (const member of this.#members) {
+      const shell = await openRootShell(plan, member, this.#context);
+      this.#shells.set(member.name, shell);
+      const [state, ...manifest] = (await this.#run(member.name, 'inspect')).split('\n');
+      const pod = inspectKubeadmManifest(manifest.join('\n'), plan, member);
+      await this.#requireOwnCa(member, shell);
+      this.#pods.set(member.name, pod);
+      const host = {
+        isInstalled: true,
+        isRunning: state === 'running',
+        hasData: true,
+        changes: [],
+        release: undefined,
+        pendingRestart: [],
+        isUpgrading: false,
+        isMoved: false,
+        isForeign: false,
+      };
+      const hasRestoredData = await pathExists(join(dir, restoredFolder, member.name));
+      facts.push({ member, present: member, host, hasRestoredData, destination: shell.destination });
+    }
+    return facts;
+  }
+
+  async preflight(): Promise<undefined> {
+    const { plan, dir } = this.#context;
+    for (const [name, { version }] of this.#pods) {
+      const restored = join(dir, restoredFolder, name);
+      if (await pathExists(restored)) await requireReadableData(engineFor(plan), restored, version);
+    }
+  }
+
+  async perform(steps: readonly HostStep[]): Promise<void> {
+    const { dir } = this.#context;
+    await mapConcurrent(steps, async ({ kind, member }) => {
+      if (kind !== 'upload-data') return this.#run(member, actions[kind] ?? assert.fail(`a restore does not ${kind}`));
+      const input = streamCompressedTar(await privateEntries(join(dir, restoredFolder, member)));
+      return this.#run(member, 'receive_data', { input, timeoutMs: uploadTimeoutMs });
+    });
+  }
+
+  /** Only waits for the abort signal, because the kubelet restarts a member that fails. */
+  async watchForFailure(_member: string, signal: AbortSignal): Promise<never> {
+    if (!signal.aborted) await once(signal, 'abort');
+    throw signal.reason;
+  }
+
+  explain = async (): Promise<string> =>
+    `on the host, crictl logs shows why etcd fails; then run ${command('deploy --restore')} again`;
+  isNewCluster = async (): Promise<boolean> => false;
+  rollBack = async (): Promise<void> => assert.fail('a restore switches no release');
+  async begin(): Promise<void> {}
+  async confirm(): Promise<void> {}
+  async finish(): Promise<void> {}
+}

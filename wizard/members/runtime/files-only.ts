@@ -1,0 +1,82 @@
+// Members on hosts whose files the user copies: `cluster.filesOnly`.
+
+import { publicMode } from '#pki';
+import { installGuide } from '#templates';
+import { installGuideFile } from '../../dir/layout.js';
+import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
+import { isLongLived } from '../../plan/validity.js';
+import { command } from '../../util/errors/hints.js';
+import { engineFor } from '../engine/engines.js';
+import type { HostLayout } from './host-layout.js';
+import { hostUpkeepSettings } from './host-upkeep.js';
+import { installerHint } from './installer-hints.js';
+import type { MemberDriver, Runtime, RuntimeTexts } from './runtime.js';
+import type { RuntimeFile } from './runtime-file.js';
+import { unmanagedRuntime } from './unmanaged.js';
+
+function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
+  const { cluster, members, portal, upkeep } = plan;
+  const content = installGuide({
+    ...layout.installSteps(),
+    cluster: cluster.name,
+    members: members.map(({ name, host, peerHost, clientPort, peerPort }) => ({
+      name,
+      host,
+      ports: [
+        String(clientPort),
+        peerHost === undefined ? String(peerPort) : `${peerPort} (only at ${peerHost})`,
+        ...(portal?.member === name ? [String(portal.port)] : []),
+      ],
+    })),
+    startsWithAuth: engineFor(plan).readsInitialAccess,
+    isLongLived: isLongLived(plan),
+    keepsHistory: upkeep?.keepHistory === true,
+    ...(hasHostUpkeep(plan) && { hostBackups: hostUpkeepSettings(plan).backups }),
+  });
+  return { path: installGuideFile, mode: publicMode, title: 'installation guide', content };
+}
+
+function textsOf(texts: RuntimeTexts): RuntimeTexts {
+  return {
+    ...texts,
+    start: `follow ${installGuideFile} in the cluster's folder`,
+    startRestored: `on all hosts, stop the member, and move the contents of its data folder away. Copy the contents of each folder above into it, and give them the owner of the data folder. Then start all members, and run ${command('bootstrap')}`,
+    reloadHint: `${installerHint('DIR')}; then run the same command again`,
+    deliver: installerHint,
+  };
+}
+
+/**
+ * Wraps the SSH driver so that only `quorate deploy` logs in to the hosts, even if it has installed them before. All
+ * other commands treat the members as unmanaged.
+ */
+function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver {
+  const { startTimeoutMs, openRollout, startedMembers, forgetMembers } = driver;
+  const { requireOwnMembers, foreignMembers } = driver;
+  return {
+    ...unmanagedRuntime(plan, hint).driver,
+    guard: (options, run) => (options.hosts === 'deploy' ? driver.guard(options, run) : run()),
+    startTimeoutMs,
+    openRollout,
+    startedMembers,
+    forgetMembers,
+    requireOwnMembers,
+    foreignMembers,
+    // No instructions are needed: verifying the revocation already names the members that lack the list.
+    describeCrlCopies: async () => [],
+  };
+}
+
+/**
+ * Creates the runtime for a plan with `filesOnly`.
+ * @param overSsh - The runtime that the same plan would have without `filesOnly`.
+ */
+export function filesOnlyRuntime(plan: Plan, overSsh: Runtime): Runtime {
+  const layout = overSsh.layout.hostLayout();
+  const texts = textsOf(overSsh.texts);
+  return {
+    layout: { ...overSsh.layout, clusterFiles: () => [guideFile(plan, layout)] },
+    driver: driverOf(plan, overSsh.driver, texts.start),
+    texts,
+  };
+}

@@ -1,0 +1,14 @@
+import { isFilesOnly, type Plan } from '../../../plan/plan.js';
+import { currentSshPool } from '../ssh/ssh-pool.js';
+import { isDeployed } from './deployed.js';
+
+/**
+ * Lets this command reach the members through `kubectl port-forward` or an SSH tunnel if it can't reach them directly.
+ * SSH is tried only if the cluster is known to use it.
+ */
+export function allowTunnels(plan: Plan, dir: string): void {
+  const pool = currentSshPool();
+  if (pool === undefined || pool.portForwards.add(plan)) return;
+  const usesSsh = async (): Promise<boolean> => pool.hasChannels || (!isFilesOnly(plan) && isDeployed(dir));
+  for (const member of plan.members) pool.tunnels.add(member, () => pool.connectionTo(plan, member, dir), usesSsh);
+}

@@ -1,0 +1,181 @@
+// Records what each host had when it was last reached, so that pending changes can be listed without SSH.
+
+import { basename } from 'node:path';
+import * as z from 'zod';
+import { portalFiles } from '../../../dir/layout.js';
+import { digestOnlyHostRecord } from '../../../dir/migrations/host-records.js';
+import { StateSection } from '../../../dir/state.js';
+import type { Member } from '../../../plan/plan.js';
+import { hostCrlPath } from '../host-layout.js';
+import type { PendingChange } from '../runtime.js';
+import { stripInitialCluster } from '../settings-text.js';
+import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.js';
+import { readLineage, writeLineage } from './lineage.js';
+import { type DeploymentContext, hostFiles, sha256 } from './tree.js';
+
+/**
+ * A host's record. For each scope it has a digest of the files that the host received, or '' if some were still
+ * pending.
+ */
+const recordSchema = z.object({
+  certificates: z.string(),
+  settings: z.string(),
+  /** The digest of the certificates without the revocation list. Present if the host has the job that fetches it. */
+  exceptList: z.string().exactOptional(),
+  /** The version of the host's release. */
+  release: z.string().exactOptional(),
+  /** Set if the host runs a release whose version was never recorded. */
+  isReleaseUnknown: z.literal(true).exactOptional(),
+  /** `-INSTANCE`, or empty. */
+  suffix: z.string(),
+});
+
+type HostRecord = z.infer<typeof recordSchema>;
+type Digests = Pick<HostRecord, PendingChange['scope'] | 'exceptList'>;
+
+/** The records, by member name. */
+const section = new StateSection<Record<string, HostRecord>>(
+  'hosts',
+  z.record(z.string(), z.union([recordSchema, digestOnlyHostRecord])),
+);
+
+const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
+
+async function digestsOf(site: DeploymentContext, member: Member, withPortal = true): Promise<Digests> {
+  const files = [...(await hostFiles(site, member))].filter(
+    ([path]) => !isInitialAccessFile(path) && (withPortal || !path.startsWith(`${site.layout.etc}/portal/`)),
+  );
+  const digest = (isCertificate: boolean, except?: string): string => {
+    const lines = files
+      .filter(([path]) => isCertificateFile(path) === isCertificate && path !== except)
+      .map(([path, content]) => {
+        const isExact = isCertificate || basename(path) === portalFiles.settings;
+        return `${path} ${sha256(isExact ? content : stripInitialCluster(content.toString()))}\n`;
+      });
+    const recipients = isCertificate ? files.map(([path, content]) => backupRecipientsIn(path, content)) : [];
+    return sha256([...lines, ...recipients].join(''));
+  };
+  const hasJob = files.some(([path]) => path === site.layout.accessTimer);
+  const ofJob = hasJob && { exceptList: digest(true, hostCrlPath(site.layout)) };
+  return { certificates: digest(true), settings: digest(false), ...ofJob };
+}
+
+export interface HostOutcome {
+  readonly member: Member;
+  /** The scopes in which the host still has pending changes. */
+  readonly pending: readonly PendingChange['scope'][];
+  readonly release: string | undefined;
+}
+
+/** Records what each host has after a rollout. The caller must hold DIR's lock. */
+export async function recordDeployed(site: DeploymentContext, outcomes: readonly HostOutcome[]): Promise<void> {
+  const records: Record<string, HostRecord> = {};
+  for (const { member, pending, release } of outcomes) {
+    const digests = await digestsOf(site, member);
+    for (const scope of pending) digests[scope] = '';
+    if (pending.length > 0) delete digests.exceptList;
+    records[member.name] = { ...digests, ...(release ? { release } : {}), suffix: site.layout.suffix };
+  }
+  if (outcomes.length > 0) await section.update(site.dir, (known) => ({ ...known, ...records }));
+}
+
+/** Marks members as deployed after a recovery has found them on their hosts. The caller must hold DIR's lock. */
+export async function addDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
+  const lineage = await readLineage(dir);
+  await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
+}
+
+/** Deletes the deployment records of these members. The caller must hold DIR's lock. */
+export async function forgetDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
+  const isKept = (name: string): boolean => !names.includes(name);
+  await section.update(
+    dir,
+    (known) => known && Object.fromEntries(Object.entries(known).filter(([name]) => isKept(name))),
+  );
+  const lineage = await readLineage(dir);
+  if (!lineage.members.every(isKept)) await writeLineage(dir, { ...lineage, members: lineage.members.filter(isKept) });
+}
+
+/** Deletes all deployment records, after all members were removed from their hosts. */
+export async function clearDeployedMembers(dir: string): Promise<void> {
+  await section.write(dir, undefined);
+  await writeLineage(dir, { ...(await readLineage(dir)), members: [] });
+}
+
+/** The names of members that `quorate deploy` has started on their hosts. */
+export const deployedMembers = async (dir: string): Promise<ReadonlySet<string>> =>
+  new Set([...(await readLineage(dir)).members, ...(await readRecords(dir)).keys()]);
+
+export const isDeployed = async (dir: string): Promise<boolean> => (await deployedMembers(dir)).size > 0;
+
+/** The suffix of the deployed instance: `-INSTANCE`, or empty. Undefined if nothing was deployed. */
+export async function deployedInstanceSuffix(dir: string): Promise<string | undefined> {
+  const [record] = (await readRecords(dir)).values();
+  return record?.suffix;
+}
+
+/** Maps each member's name to the version of the release that its host last had. */
+export async function deployedReleases(dir: string): Promise<ReadonlyMap<string, string>> {
+  const records = [...(await readRecords(dir))];
+  return new Map(records.flatMap(([name, record]) => (record.release === undefined ? [] : [[name, record.release]])));
+}
+
+export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
+  [...(await readRecords(dir)).values()].some(({ isReleaseUnknown }) => isReleaseUnknown);
+
+/** The digests with which a host's record is compared. */
+async function wantedDigests(site: DeploymentContext, member: Member, record: HostRecord): Promise<Digests> {
+  const digests = await digestsOf(site, member);
+  if (member.name !== site.plan.portal?.member) return digests;
+  // If the portal is not installed yet, its certificates count as settings and not as pending certificates.
+  const { certificates } = await digestsOf(site, member, false);
+  return record.certificates === certificates ? { ...digests, certificates } : digests;
+}
+
+const scopes = ['certificates', 'settings'] as const;
+
+interface HostComparison {
+  readonly changes: readonly PendingChange[];
+  /** Whether the host has the job that exchanges the revocation list, and all of its other certificates. */
+  readonly exchangesList?: boolean;
+}
+
+async function compareHost(
+  site: DeploymentContext,
+  member: Member,
+  record: HostRecord | undefined,
+): Promise<HostComparison> {
+  const { name } = member;
+  if (record === undefined) {
+    const digests = await digestsOf(site, member);
+    return { changes: scopes.map((scope) => ({ member: name, scope, digest: digests[scope] })) };
+  }
+  const digests = await wantedDigests(site, member, record);
+  return {
+    changes: scopes
+      .filter((scope) => record[scope] !== digests[scope])
+      .map((scope) => ({ member: name, scope, digest: digests[scope] })),
+    exchangesList: record.exceptList !== undefined && record.exceptList === digests.exceptList,
+  };
+}
+
+const isOfCertificates = ({ scope }: PendingChange): boolean => scope === 'certificates';
+
+/** Lists the changes in DIR that the hosts have not received. Empty if the cluster was not installed by `deploy`. */
+export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
+  const { plan, dir } = site;
+  const deployed = await deployedMembers(dir);
+  if (deployed.size === 0) return [];
+  const records = await readRecords(dir);
+  const compare = async (member: Member): Promise<HostComparison> =>
+    deployed.has(member.name)
+      ? compareHost(site, member, records.get(member.name))
+      : { changes: [{ member: member.name, scope: 'settings' }] };
+  const hosts = await Promise.all(plan.members.map(compare));
+  const isPublished = hosts.some(({ changes, exchangesList }) => exchangesList && !changes.some(isOfCertificates));
+  return hosts.flatMap(({ changes, exchangesList }) =>
+    changes.map((change) =>
+      isPublished && exchangesList && isOfCertificates(change) ? { ...change, isFetched: true as const } : change,
+    ),
+  );
+}

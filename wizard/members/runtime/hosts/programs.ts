@@ -1,0 +1,35 @@
+// What DIR remembers about the hosts' programs, where the hosts can't report it.
+
+import * as z from 'zod';
+import { StateSection } from '../../../dir/state.js';
+import { version } from '../../../version.js';
+import type { Release } from '../../packaging/release.js';
+import { isStillChosen } from '../../packaging/reuse.js';
+
+const programsSchema = z.object({
+  /** The version of the hosts' Node.js, for a recovery in which no host is left to copy it from. */
+  node: z.string().exactOptional(),
+  /** Maps the ids of the releases that `--program` has named to the version of the Quorate that installed them. */
+  chosen: z.record(z.string(), z.string()).exactOptional(),
+});
+
+const section = new StateSection('programs', programsSchema);
+
+export const readPrograms = async (dir: string): Promise<z.infer<typeof programsSchema>> =>
+  (await section.read(dir)) ?? {};
+
+/** Records the releases that `--program` has named. Call it before a host gets one, in case of an interruption. */
+export async function recordChosenReleases(dir: string, releases: readonly Release[]): Promise<void> {
+  const added = releases.filter(({ isChosen }) => isChosen === true).map(({ id }) => [id, version()]);
+  if (added.length === 0) return;
+  await section.update(dir, (known) => {
+    const kept = Object.entries(known?.chosen ?? {}).filter(([, chosenWith]) => isStillChosen(chosenWith, version()));
+    return { ...known, chosen: Object.fromEntries([...kept, ...added]) };
+  });
+}
+
+/** Records the Node.js of the releases that the hosts have after a complete rollout. */
+export async function recordNodeVersion(dir: string, releases: readonly Release[]): Promise<void> {
+  const node = releases.find(({ nodeVersion }) => nodeVersion !== undefined && nodeVersion !== 'unknown')?.nodeVersion;
+  if (node !== undefined) await section.update(dir, (known) => ({ ...known, node }));
+}

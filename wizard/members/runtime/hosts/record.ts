@@ -1,0 +1,48 @@
+import { hostname } from 'node:os';
+import { currentUsername } from '#pki';
+import { knownAuthorities } from '../../../dir/authority-history.js';
+import type { Member, Plan } from '../../../plan/plan.js';
+import type { Host } from './host.js';
+import { authorityDigest } from './installation.js';
+import type { DirLineage } from './lineage.js';
+
+interface RecordOptions {
+  readonly plan: Plan;
+  /** The absolute path of DIR. */
+  readonly dir: string;
+  /** DIR's lineage, which must already be saved. */
+  readonly lineage: DirLineage;
+}
+
+/**
+ * Renders the input of `record` in templates/host/owner.sh: what the host records about DIR, followed by the
+ * generations that the host may currently have.
+ */
+export async function renderHostRecord(
+  member: Member,
+  { plan: { cluster }, dir, lineage }: RecordOptions,
+): Promise<string> {
+  const [authority] = await knownAuthorities(dir);
+  const lines = [
+    `cluster ${cluster.name}`,
+    `member ${member.name}`,
+    `engine ${cluster.engine}`,
+    `run ${cluster.run}`,
+    `ca ${authorityDigest(authority?.root)}`,
+    `generation ${lineage.generations.at(-1)}`,
+    `by ${currentUsername()}@${hostname()}`,
+    `at ${new Date().toISOString().replace(/\.\d+/, '')}`,
+    ...lineage.generations.map((id) => `known ${id}`),
+    'end',
+  ];
+  return `${lines.join('\n')}\n`;
+}
+
+/**
+ * Records DIR's generation on a host.
+ * @throws {@link WizardError} `host-failed` if that fails, for example because another copy of DIR has changed the host
+ *   since it was inspected.
+ */
+export async function writeHostRecord(host: Host, options: RecordOptions): Promise<void> {
+  await host.run('record', [], [Buffer.from(await renderHostRecord(host.member, options))]);
+}

@@ -1,0 +1,147 @@
+// The runtime code shared by all run modes with hosts. Code that needs SSH is loaded on demand.
+
+import { hostname } from 'node:os';
+import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { adoptedMembers } from '../../../dir/adoption.js';
+import { crlFileName, membersFolder, memberTree } from '../../../dir/layout.js';
+import { hasHostUpkeep, type Plan } from '../../../plan/plan.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { type HostLayout, hostCrlPath } from '../host-layout.js';
+import { installerHint, installerLine } from '../installer-hints.js';
+import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
+import { runsOnThisMachine } from '../ssh/this-machine.js';
+import {
+  deployedInstanceSuffix,
+  deployedMembers,
+  deployedReleases,
+  forgetDeployedMembers,
+  isDeployed,
+  pendingHostChanges,
+} from './deployed.js';
+
+const textsOf = (layout: HostLayout): RuntimeTexts => ({
+  start: command('deploy'),
+  afterMove: undefined,
+  startRestored: command('deploy --restore'),
+  restartMember: () => `on its host: ${layout.restartLine}`,
+  manualRestart: layout.manualRestart,
+  reloadHint: `${command('deploy')}, or run the installers of ${command('deploy --script FOLDER')}, one host at a time; then run the same command again`,
+  addToStore: (reason) => `start the cluster, then run ${command('bootstrap')} (${reason})`,
+  deliver: (dir, unmanaged) =>
+    unmanaged === undefined ? command('deploy') : `${command('deploy')}; without SSH: ${installerHint(dir)}`,
+  whenUploaded: ' once they are on their hosts',
+  reachability: [],
+  firstStart(dir, deployOptions) {
+    const hasUnits = layout.script === 'systemd';
+    const intro = `each host's certificates and ${hasUnits ? 'units' : 'manifest'} are in ${join(dir, membersFolder)}/NAME/\nto copy them yourself, set cluster.filesOnly: true in the plan, and run ${command('apply')}\nnext, to install them:`;
+    const forKubernetes = hasUnits ? [] : [`${command('kubeadm')} >kubeadm.yaml    # if it is for Kubernetes`];
+    return {
+      intro,
+      lines: [...forKubernetes, [command('deploy'), ...deployOptions.map(quoteShellIfNeeded)].join(' ')],
+    };
+  },
+  adoption: () => [
+    `to take over the members, set your SSH login as cluster.ssh.user in the plan, then: ${command('deploy')}`,
+  ],
+  installLine: installerLine,
+});
+
+const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
+  control: 'ssh',
+  restartsBlindly: true,
+  startTimeoutMs: layout.startTimeoutMs,
+  requireLocal() {
+    const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
+    throw new WizardError('not-local', what, {
+      hint: `${command('deploy')} installs and starts them`,
+    });
+  },
+  requireOwnMembers() {},
+  async guard(options, run) {
+    // Hosts that were set up by scripts or by hand may have no SSH.
+    const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
+    return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
+  },
+  manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
+  pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
+  confirmChange: ({ confirm }, members) =>
+    confirm(
+      `Update the hosts of ${members.join(', ')}${plan.members.every(runsOnThisMachine) ? '' : ' over SSH'} now?`,
+    ),
+  async describeCrlCopies(dir, members) {
+    if (await isDeployed(dir)) return [];
+    // Skip adopted members, which do not read the list from Quorate's path.
+    const adopted = await adoptedMembers(dir);
+    const own = members.filter((member) => !adopted?.has(member));
+    const copies = own.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
+    return own.length === 0 ? [] : ['copy the new list to the hosts of the members:', ...copies];
+  },
+  async openRollout(session, request) {
+    const { HostDriver } = await import('./driver.js');
+    return new HostDriver({ ...session, plan, layout }, request);
+  },
+  openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
+  async openHostDisks(session) {
+    if (!(await isDeployed(session.dir))) return undefined;
+    return (await import('./disks.js')).hostDisks({ ...session, plan, layout });
+  },
+  readLog: async (session, member, lines) =>
+    (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
+  async findLostData(session, members) {
+    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    return (await import('./member-data.js')).findLostData({ ...session, plan, layout }, members);
+  },
+  async findEtcdPackages(session, members) {
+    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    return (await import('./member-data.js')).findEtcdPackages({ ...session, plan, layout }, members);
+  },
+  async readInstalledVersions(session, members) {
+    // The kubelet restarts a pod whenever its image changes.
+    if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dir))) return new Map();
+    return (await import('./member-data.js')).readInstalledVersions({ ...session, plan, layout }, members);
+  },
+  stoppedMembers: async () => [],
+  async startedMembers(dir) {
+    const deployed = await deployedMembers(dir);
+    return plan.members.map(({ name }) => name).filter((name) => deployed.has(name));
+  },
+  forgetMembers: forgetDeployedMembers,
+  foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
+  diagnose: async () => [],
+  async prepareMember(session, member, release) {
+    if (!(await isDeployed(session.dir))) return;
+    await (await import('./new-host.js')).prepareNewHost({ ...session, plan, layout }, member, release);
+  },
+  stopRemoved: async () => undefined,
+  async uninstall(session, member) {
+    if (!(await isDeployed(session.dir))) return;
+    await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
+  },
+  deployedInstance: async (dir) => (await deployedInstanceSuffix(dir))?.slice(1),
+  releases: deployedReleases,
+});
+
+export function hostRuntime(
+  plan: Plan,
+  layout: HostLayout,
+  { servesKubernetes }: Pick<MemberLayout, 'servesKubernetes'>,
+): Runtime {
+  const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, crlFileName);
+  return {
+    layout: {
+      servesKubernetes,
+      sharesAddresses: false,
+      machines: [...plan.members.map(({ host }) => host), ...(hasHostUpkeep(plan) ? [] : [hostname()])],
+      hasMemberFiles: true,
+      settings: layout.settings,
+      files: layout.files,
+      dataFolders: () => [],
+      crlPath,
+      hostLayout: () => layout,
+    },
+    driver: driverOf(plan, layout, crlPath),
+    texts: textsOf(layout),
+  };
+}

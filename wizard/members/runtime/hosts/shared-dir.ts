@@ -1,0 +1,97 @@
+// Coordinates several administrators of one cluster, with a lease and a copy of DIR on its hosts.
+
+import { randomUUID } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type DirCopyHeader, parseDirCopyHeader } from '../../../dir/dir-copy.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { escapeInvisible } from '../../../util/format.js';
+import { toArchive } from '../../packaging/release.js';
+import type { SharedHosts } from '../runtime.js';
+import { asHostError, connectAll } from '../ssh/connect.js';
+import { identifyHosts } from './generations.js';
+import { Host, type HostContext } from './host.js';
+
+const leaseSeconds = 60;
+/**
+ * How long to wait for another administrator's lease. This is longer than a crashed machine's lease takes to expire.
+ */
+const waitMs = 90_000;
+const pollMs = 1000;
+
+/**
+ * Gives access to the hosts that hold the lease and the copy of DIR. Unreachable hosts are skipped. Use it within
+ * `withSshPool`.
+ */
+export function sharedHosts(context: HostContext): SharedHosts {
+  const { plan, signal, report } = context;
+  /** Returns the reachable hosts in name order. Taking leases in a fixed order keeps two commands from deadlocking. */
+  async function reachable(own = signal): Promise<readonly Host[]> {
+    const all = plan.members
+      .toSorted((a, b) => (a.name < b.name ? -1 : 1))
+      .map((member) => new Host({ ...context, signal: own }, member));
+    const failures = await connectAll(all, signal, false);
+    return all.filter((host) => !failures.has(host));
+  }
+
+  async function withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result> {
+    const id = randomUUID();
+    // Use a new signal: the lease must also be released after cancellation.
+    const hosts = await reachable(new AbortController().signal);
+    const take = async (host: Host): Promise<string | undefined> => {
+      const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(asHostError);
+      return typeof answer === 'string' ? /^held (.*)/.exec(answer)?.[1] : undefined;
+    };
+    const held: Host[] = [];
+    let renewing: Promise<unknown> = Promise.resolve();
+    const timer = setInterval(
+      () => {
+        renewing = mapConcurrent(held, take).catch(() => undefined);
+      },
+      (leaseSeconds * 1000) / 4,
+    );
+    try {
+      const deadline = performance.now() + waitMs;
+      for (const host of hosts) {
+        for (let holder = await take(host); holder !== undefined; holder = await take(host)) {
+          const what = `${escapeInvisible(holder)} is changing the cluster`;
+          if (performance.now() > deadline)
+            throw new WizardError('busy', what, { hint: `wait until that has ended, then run ${command('pull')}` });
+          report.progress(`waiting: ${what}`);
+          await delay(pollMs, undefined, { signal });
+        }
+        held.push(host);
+      }
+      return await work();
+    } finally {
+      clearInterval(timer);
+      await renewing;
+      await mapConcurrent(held, (host) => host.run('end_lease', [id]).catch(asHostError));
+    }
+  }
+
+  return {
+    withLease,
+    async readHeaders() {
+      const answers = await mapConcurrent(await reachable(), async (host) => {
+        const text = await host.run('copy_header').catch(asHostError);
+        const header: DirCopyHeader | undefined =
+          typeof text === 'string' ? parseDirCopyHeader(Buffer.from(text)) : undefined;
+        return [host.member.name, header] as const;
+      });
+      return new Map(answers);
+    },
+    async storeCopy(copy, names) {
+      const { hosts } = await identifyHosts(context, false);
+      const own = hosts.filter(
+        ({ member, installation, conflict }) =>
+          names.includes(member.name) && installation?.state === 'installed' && conflict === undefined,
+      );
+      const results = await mapConcurrent(own, ({ host }) =>
+        host.send('store_copy', toArchive(copy)).catch(asHostError),
+      );
+      return results.filter((result) => result !== undefined);
+    },
+  };
+}

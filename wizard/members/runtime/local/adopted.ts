@@ -1,0 +1,26 @@
+// An adopted cluster on this machine keeps running as its owner started it, until its data is moved into DIR.
+
+import { join } from 'node:path';
+import { isAdopted } from '../../../dir/adoption.js';
+import { dataFolder } from '../../../dir/layout.js';
+import type { Plan } from '../../../plan/plan.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { wasMember } from './known-members.js';
+
+/** Fails if the members were adopted and have never run from DIR. Call it when no member has data in DIR. */
+export async function refuseUnmovedData({ members }: Plan, dir: string): Promise<void> {
+  if (!(await isAdopted(dir))) return;
+  const started = await Promise.all(members.map(({ name }) => wasMember(dir, name)));
+  if (started.includes(true)) return;
+  throw new WizardError(
+    'member-failed',
+    'the adopted members run by other means, and their data is not in this folder',
+    {
+      hint: `they can stay as they are. Or, ${moveIntoDirHint(dir)}`,
+    },
+  );
+}
+
+export const moveIntoDirHint = (dir: string): string =>
+  `to manage the members with ${command('up')} afterwards: stop them, and move member/ from each data folder to ${join(dir, dataFolder, 'NAME')}`;

@@ -1,0 +1,43 @@
+// The background process that ends grants on local members of etcd.
+
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ensureFolder, privateMode, removeIfPresent, replaceFile } from '#pki';
+import { runFolder } from '../../../dir/layout.js';
+import { chownTree, foreignOwner } from '../../../dir/ownership.js';
+import { processIdentity } from '../../../dir/process-identity.js';
+import { endDateProcessPath, findEndDateProcess } from '../../../dir/process-records.js';
+import { mainScriptPath } from '../../../version.js';
+import { accessJob, jobVariable } from '../host-upkeep.js';
+import { spawnDetached, stopProcess } from '../processes.js';
+
+const logPath = (dir: string): string => join(dir, runFolder, 'end-dates.out');
+
+/**
+ * Starts the process, unless it runs. If two are started at once, the one that DIR does not record exits.
+ * @throws {@link WizardError} `member-failed` if Node.js can't be run.
+ */
+export async function startEndDateProcess(dir: string): Promise<void> {
+  if ((await findEndDateProcess(dir)) !== undefined) return;
+  await ensureFolder(join(dir, runFolder));
+  const log = await open(logPath(dir), 'a', privateMode);
+  try {
+    const owner = await foreignOwner(dir);
+    if (owner !== undefined) await chownTree(owner);
+    const args = [mainScriptPath, 'upkeep', '--dir', dir];
+    const environment = { ...process.env, [jobVariable]: accessJob };
+    const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
+    child.unref();
+    await replaceFile(endDateProcessPath(dir), JSON.stringify(processIdentity(child.pid ?? 0)), privateMode);
+    if (owner !== undefined) await chownTree(owner);
+  } finally {
+    await log.close();
+  }
+}
+
+export async function stopEndDateProcess(dir: string): Promise<void> {
+  const identity = await findEndDateProcess(dir);
+  if (identity === undefined) return;
+  await stopProcess('the process for end dates', identity);
+  await removeIfPresent(endDateProcessPath(dir));
+}

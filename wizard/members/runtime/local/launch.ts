@@ -1,0 +1,44 @@
+import { join } from 'node:path';
+import type { Variables } from '#templates';
+import { memberDataFolder, memberFolder } from '../../../dir/layout.js';
+import type { Member, Plan } from '../../../plan/plan.js';
+import { engineFor } from '../../engine/engines.js';
+import { memberSettings } from '../member-settings.js';
+import type { LaunchCommand } from '../processes.js';
+
+/** The member's data folder; absolute if `dir` is. */
+export const localDataFolder = (
+  { cluster }: Plan,
+  { name, dataDir }: Pick<Member, 'name' | 'dataDir'>,
+  dir: string,
+): string =>
+  dataDir ?? (cluster.dataDir === undefined ? join(dir, memberDataFolder(name)) : join(cluster.dataDir, name));
+
+export function localSettings(plan: Plan, member: Member, dir: string): Variables {
+  const files = join(dir, memberFolder(member.name));
+  const data = localDataFolder(plan, member, dir);
+  return memberSettings(plan, member, { certificates: files, revocations: files, data, hasOwnHost: false });
+}
+
+/** Returns this process's environment without its ETCD_* variables, which every member would take as settings. */
+const inherited = (): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(process.env).flatMap(([name, value]) =>
+      value === undefined || name.startsWith('ETCD_') ? [] : [[name, value]],
+    ),
+  );
+
+/**
+ * Returns the executable, arguments and environment that start a local member.
+ * @param dir - The absolute path of DIR.
+ * @throws {@link WizardError} `engine-missing` if the engine is not installed.
+ */
+export async function buildLaunchCommand(
+  plan: Plan,
+  member: Member,
+  dir: string,
+  settings: Variables = localSettings(plan, member, dir),
+): Promise<LaunchCommand> {
+  const { file, args } = await engineFor(plan).executable();
+  return { file, args, environment: { ...inherited(), ...settings } };
+}

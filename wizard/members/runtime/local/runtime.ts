@@ -1,0 +1,184 @@
+import { stat } from 'node:fs/promises';
+import { dirname, join, relative } from 'node:path';
+import { listFolder } from '#pki';
+import { isAdopted } from '../../../dir/adoption.js';
+import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../../dir/layout.js';
+import { readMemberPid, requireLocalPid } from '../../../dir/pid-files.js';
+import { moveToRetired } from '../../../dir/set-aside.js';
+import { isLoopback, urlHost } from '../../../plan/address.js';
+import { localPorts, type Member, type Plan } from '../../../plan/plan.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { upCommandLine } from '../hints.js';
+import { settingsFile } from '../member-settings.js';
+import { checkPorts } from '../ports.js';
+import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
+import { moveIntoDirHint } from './adopted.js';
+import { rejectIfCopyIsRunning } from './copies.js';
+import { DataFolder } from './data-folder.js';
+import { startEndDateProcess } from './end-date-process.js';
+import { refuseIgnoredSettings } from './ignored-settings.js';
+import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.js';
+import { localDataFolder, localSettings } from './launch.js';
+import { dataState } from './member-data.js';
+import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
+import { logPath, readLogTail } from './member-log.js';
+import { stopMember } from './member-process.js';
+import { checkNewLocalCluster } from './new-cluster.js';
+import { unloadedChangeScopes } from './start-record.js';
+
+const localTexts = ({ members }: Plan): RuntimeTexts => ({
+  start: command('up'),
+  afterMove: command('up --detach'),
+  startRestored: command('up --detach'),
+  restartMember: upCommandLine,
+  manualRestart: ({ name }) => ({ text: `restart ${name} with the tool that started it` }),
+  reloadHint: 'check their logs in DIR/run, then run the same command again',
+  addToStore: () => `${command('up --detach')} && ${command('bootstrap')}`,
+  deliver: () => undefined,
+  whenUploaded: '',
+  reachability: members.some(({ host }) => !isLoopback(host))
+    ? []
+    : ['the members listen on this machine only: the control plane has to run here, too'],
+  firstStart: () => ({ intro: 'next, to start it:', lines: [command('up --detach')] }),
+  adoption: (dir) => [moveIntoDirHint(dir)],
+  installLine: upCommandLine,
+});
+
+const membersInDir = ({ members, cluster }: Plan): readonly Member[] =>
+  members.filter(({ dataDir }) => (dataDir ?? cluster.dataDir) === undefined);
+
+function layoutOf(plan: Plan): MemberLayout {
+  const inDir = membersInDir(plan);
+  return {
+    servesKubernetes: false,
+    sharesAddresses: true,
+    nextMember: () => ({
+      address: `${urlHost(plan.members[0]?.host ?? '127.0.0.1')}:${localPorts(plan.members.length).clientPort}`,
+    }),
+    machines: ['localhost'],
+    hasMemberFiles: true,
+    settings: (member, dir) => localSettings(plan, member, dir),
+    files: (member, dir) => [settingsFile(plan, member, localSettings(plan, member, dir))],
+    dataFolders: () => (inDir.length === 0 ? [] : [dataFolder, ...inDir.map(({ name }) => memberDataFolder(name))]),
+    crlPath: (member) => join(memberFolder(member), crlFileName),
+    hostLayout() {
+      throw usageError(`the members of ${plan.cluster.name} run on this machine`, `${command('up')} starts them`);
+    },
+  };
+}
+
+function driverOf(plan: Plan): MemberDriver {
+  async function stoppedMembers(dir: string): Promise<readonly string[]> {
+    const pids = await Promise.all(plan.members.map(({ name }) => readMemberPid(dir, name)));
+    return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
+  }
+
+  async function startedMembers(dir: string): Promise<readonly string[]> {
+    const started = await mapConcurrent(plan.members, async ({ name }) => ((await wasMember(dir, name)) ? [name] : []));
+    return started.flat();
+  }
+
+  return {
+    control: 'processes',
+    restartsBlindly: false,
+    startTimeoutMs: 60_000,
+    requireLocal() {},
+    requireOwnMembers() {},
+    async guard({ dir }, run) {
+      await rejectIfCopyIsRunning(plan, dir);
+      return run();
+    },
+    async manager(dir) {
+      // Ignore a damaged state.json here, because logs and restores have to work without it.
+      if (!(await isAdopted(dir).catch(() => false))) return 'local';
+      const isUntouched = (await stoppedMembers(dir)).length > 0 && (await startedMembers(dir)).length === 0;
+      return isUntouched ? 'adopted-local' : 'local';
+    },
+    pendingChanges: async () => [],
+    async runsOtherSettings(dir) {
+      const scopes = await mapConcurrent(plan.members, async (member) => {
+        const pid = await readMemberPid(dir, member.name);
+        return pid === undefined ? [] : unloadedChangeScopes(plan, member, dir, pid);
+      });
+      return scopes.flat().includes('settings');
+    },
+    async startEndDateProcess(dir) {
+      if (!(await isAdopted(dir)) || (await startedMembers(dir)).length > 0) await startEndDateProcess(dir);
+    },
+    confirmChange: async () => true,
+    describeCrlCopies: async () => [],
+    checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
+    checkNewCluster: (session) => checkNewLocalCluster({ ...session, plan }),
+    openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
+    readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
+    readInstalledVersions: async ({ dir }) => (await import('./stored-version.js')).readLocalVersions(plan, dir),
+    stoppedMembers,
+    startedMembers,
+    async forgetMembers(dir, names) {
+      for (const name of names) {
+        await forgetMember(dir, name);
+        // Retire the log as well, because `wasMember` also searches it.
+        await moveToRetired(dir, relative(dir, logPath(dir, name)), new Date());
+      }
+    },
+    foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
+    diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
+    async prepareMember(session, member) {
+      await (await import('./preflight.js')).requireLocalStart(session, plan, [member], { joining: [member.name] });
+      // Skip the check if a member with that name is running, because it may be using the ports itself.
+      if ((await requireLocalPid(session.dir, member.name)) === undefined) await checkPorts([member]);
+    },
+    async stopRemoved({ dir, now }, name) {
+      await stopMember(dir, name);
+      const moved = await new DataFolder(
+        plan,
+        plan.members.find((member) => member.name === name) ?? { name },
+        dir,
+      ).archive(now());
+      await forgetMember(dir, name);
+      return moved;
+    },
+    uninstall: async () => {},
+    inPlace: {
+      folder: (member, dir) => localDataFolder(plan, member, dir),
+      async hasData(dir) {
+        const contents = await Promise.all(
+          plan.members.map((member) => listFolder(localDataFolder(plan, member, dir))),
+        );
+        return contents.flat().some((name) => name !== 'lost+found');
+      },
+      memberHasData: async (member, dir) => (await dataState(plan, dir, member)) === 'there',
+      async requireEmpty(dir) {
+        for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir));
+      },
+      async recordAddresses(dir) {
+        for (const member of plan.members)
+          if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
+      },
+    },
+
+    async stopReason(dir, name) {
+      const ended = await readStopReason(dir, name);
+      return { ended, reason: await describeStopReason(dir, name, ended) };
+    },
+  };
+}
+
+/** Members as processes on this machine. */
+export const localRuntime = (plan: Plan): Runtime => ({
+  layout: layoutOf(plan),
+  driver: driverOf(plan),
+  texts: localTexts(plan),
+});
+
+/** Refuses to restore into a folder that has data. */
+async function refuseData(folder: string): Promise<void> {
+  if ((await listFolder(folder)).length === 0) return;
+  // A mount point can't be moved, so this hint would not apply. A later step reports it with its own hint.
+  if ((await stat(folder)).dev !== (await stat(dirname(folder))).dev) return;
+  const hint = 'add --yes to replace the data';
+  throw new WizardError('files-refused', `cannot restore into ${folder}: it is not empty`, { folder, hint });
+}

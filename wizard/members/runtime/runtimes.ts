@@ -1,0 +1,29 @@
+import { isFilesOnly, type Plan, type RunMode } from '../../plan/plan.js';
+import { externalRuntime } from './external/runtime.js';
+import { filesOnlyRuntime } from './files-only.js';
+import { localRuntime } from './local/runtime.js';
+import type { Runtime } from './runtime.js';
+import { statefulSetRuntime } from './statefulset/runtime.js';
+import { staticPodRuntime } from './static-pod.js';
+import { systemdRuntime } from './systemd.js';
+
+const runtimes: Readonly<Record<RunMode, (plan: Plan) => Runtime>> = {
+  local: localRuntime,
+  systemd: systemdRuntime,
+  'static-pod': staticPodRuntime,
+  statefulset: statefulSetRuntime,
+  external: externalRuntime,
+};
+
+export function runtimeFor(plan: Plan): Runtime {
+  const runtime = runtimes[plan.cluster.run](plan);
+  return isFilesOnly(plan) ? filesOnlyRuntime(plan, runtime) : runtime;
+}
+
+/**
+ * Whether all members are known to be stopped. They need no reload then, because they read new files when they start.
+ */
+export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
+  (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;
+
+export { allowTunnels } from './hosts/allow-tunnels.js';

@@ -1,0 +1,90 @@
+// Records the installers that were written into DIR, so that commands can tell when a change has outdated them.
+
+import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import * as z from 'zod';
+import { pathExists } from '#pki';
+import { StateSection } from '../../dir/state.js';
+import { formatNames } from '../../util/format.js';
+import { relativeToCwd } from '../../util/paths.js';
+import { isVersion } from '../packaging/downloads.js';
+import type { InstallerRelease } from '../packaging/release.js';
+import { type FileContents, readMemberTree, sha256 } from './hosts/tree.js';
+import { writeInstallersWords } from './installer-hints.js';
+
+const optionalText = z.string().optional();
+
+const recordSchema = z.object({
+  member: z.string(),
+  /** A digest of the member's files that the installer contains. */
+  digest: z.string(),
+  release: z.object({ etcd: optionalText, program: optionalText, node: optionalText, architecture: optionalText }),
+});
+
+/** The records, by the installer's path relative to DIR. */
+const section = new StateSection('installers', z.record(z.string(), recordSchema));
+
+export interface WrittenInstaller {
+  readonly member: string;
+  /** The absolute path of its folder. */
+  readonly folder: string;
+  /** The options with which it was written. */
+  readonly release: InstallerRelease;
+  /** Whether the member's files have changed since then. */
+  readonly isOutdated: boolean;
+}
+
+const digestOf = (files: FileContents): string =>
+  sha256([...files].map(([path, content]) => `${path} ${sha256(content)}\n`).join(''));
+
+const withAbsolutePath = (source: string | undefined): string | undefined =>
+  source === undefined || isVersion(source) ? source : resolve(source);
+
+/** Records an installer that was just written. One outside DIR is not recorded. */
+export async function recordInstaller(
+  dir: string,
+  member: string,
+  path: string,
+  { etcd, program, node, architecture }: InstallerRelease,
+): Promise<void> {
+  const key = relative(dir, path);
+  if (key.startsWith('..') || isAbsolute(key)) return;
+  const release = {
+    etcd: withAbsolutePath(etcd),
+    program: withAbsolutePath(program),
+    node: withAbsolutePath(node),
+    architecture,
+  };
+  const record = { member, digest: digestOf(await readMemberTree(dir, member)), release };
+  await section.update(dir, (known) => ({ ...known, [key]: record }));
+}
+
+/** Lists the installers in DIR that still exist, without those of removed members. */
+export async function findWrittenInstallers(dir: string): Promise<readonly WrittenInstaller[]> {
+  const found: WrittenInstaller[] = [];
+  for (const [key, { member, digest, release }] of Object.entries((await section.read(dir)) ?? {})) {
+    const path = join(dir, key);
+    if (!(await pathExists(path))) continue;
+    const files = await readMemberTree(dir, member);
+    if (files.size > 0) found.push({ member, folder: dirname(path), release, isOutdated: digest !== digestOf(files) });
+  }
+  return found;
+}
+
+export interface OutdatedInstallers {
+  readonly what: string;
+  /** The words of the command that writes them again, with the same release. */
+  readonly command: readonly string[];
+}
+
+/** Describes the outdated installers in DIR. If several folders have some, it describes the first folder's. */
+export async function findOutdatedInstallers(dir: string): Promise<OutdatedInstallers | undefined> {
+  const outdated = (await findWrittenInstallers(dir)).filter(({ isOutdated }) => isOutdated);
+  const [first] = outdated;
+  if (first === undefined) return undefined;
+  const names = outdated.filter(({ folder }) => folder === first.folder).map(({ member }) => member);
+  const what =
+    names.length === 1
+      ? `the installer of ${first.member} is outdated`
+      : `the installers of ${formatNames(names)} are outdated`;
+  return { what, command: writeInstallersWords(relativeToCwd(first.folder), first.release) };
+}

@@ -1,0 +1,286 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
+import { pkiFolder, planFile } from '../../dir/layout.js';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
+import { type NextStep, withCaller } from '../../util/errors/hints.js';
+import { addStoreHint } from '../../util/errors/store-hints.js';
+import { usageError } from '../../util/errors/usage.js';
+import { version } from '../../version.js';
+import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.js';
+import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.js';
+import {
+  type CliCommand,
+  type Context,
+  defaultDir,
+  type GlobalOptions,
+  type Operands,
+  type ParsedCommand,
+} from '../cli/command.js';
+import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from '../cli/help.js';
+import { cliInvocationName } from '../cli/invocation.js';
+import { warnIfNodeOutdated } from '../cli/node-release.js';
+import { Passphrases } from '../cli/passphrases.js';
+import { findMisreadArgument } from '../cli/suggestions/command-words.js';
+import { findStrayValue, optionValue } from '../cli/suggestions/line.js';
+import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.js';
+import type { Terminal } from '../cli/terminal.js';
+import { refuseUnusedCredentials } from '../cli/unused-credentials.js';
+import { loadCommand } from './loaders.js';
+
+// Builds the commander parser from the command catalogue. Contains no command logic.
+
+export interface Invocation {
+  readonly args: readonly string[];
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly terminal: Terminal;
+  readonly signal: AbortSignal;
+  readonly now: () => Date;
+  /** Those of the command that runs this one, so that nothing is asked twice. */
+  readonly passphrases?: Passphrases;
+}
+
+function resolveDir(given: string | undefined): string {
+  const isInside = !existsSync(defaultDir) && existsSync(planFile) && existsSync(pkiFolder);
+  return resolve(given || (isInside ? '.' : defaultDir));
+}
+
+/** The risks that the user has accepted. The wizard's nested commands share its terminal, and do not ask again. */
+const acceptedRisks = new WeakMap<Context['terminal'], Set<string>>();
+
+async function confirmRisk({ terminal }: Invocation, { yes }: GlobalOptions, question: string): Promise<boolean> {
+  const accepted = acceptedRisks.get(terminal) ?? new Set();
+  acceptedRisks.set(terminal, accepted);
+  if (accepted.has(question)) return true;
+  if (yes === true || !terminal.interactive) return false;
+  if (await (await import('../cli/prompts/ask.js')).confirmChange(question)) accepted.add(question);
+  return accepted.has(question);
+}
+
+async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<Context> {
+  const { environment, terminal, signal, now } = invocation;
+  const dir = given.dir || undefined;
+  if (given.verbose === true) terminal.verbose = true;
+  const passphrases =
+    invocation.passphrases ??
+    new Passphrases({
+      terminal,
+      environment,
+      descriptor: given.caPassphraseFd,
+      askForNew: given.yes !== true,
+    });
+  const run = (words: readonly string[]): Promise<ExitCode> =>
+    parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
+  const confirm = async (question: string): Promise<boolean> =>
+    given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.js')).confirm(question));
+  return {
+    terminal,
+    report: terminal,
+    dir: resolveDir(dir ?? environment.QUORATE_DIR),
+    hasDirOption: dir !== undefined,
+
+    signal,
+    now,
+    passphrases,
+    confirm,
+    confirmRisk: (question) => confirmRisk(invocation, given, question),
+    environment,
+    run,
+  };
+}
+
+/** Returns the parser for these words, such as `cert list`. It and its group's parser are created on first use. */
+function parserAt(program: Parser, words: readonly string[], options: CommandOptions): Parser {
+  const word = words.at(-1);
+  if (word === undefined) return program;
+  const parent = parserAt(program, words.slice(0, -1), options);
+  return (
+    parent.commands.find((known) => known.name() === word) ??
+    parent
+      .command(word, options)
+      .aliases(aliasesOf(words))
+      .summary(commandGroups[word] ?? '')
+      .description(groupNotes[word] ?? '')
+  );
+}
+
+const addExamples = (parser: Parser, command: CliCommand, { terminal }: Invocation): Parser =>
+  parser.addHelpText(
+    'after',
+    () => `${globalOptionsText(terminal.columns)}\n${examplesText(command, terminal.columns)}`,
+  );
+
+function warnOfRepeatedOptions(parser: Parser, { terminal }: Invocation): void {
+  for (const option of parser.options.filter(({ required, variadic }) => required && !variadic)) {
+    const values = new Set<string>();
+    parser.on(`option:${option.name()}`, (value: string) => {
+      if (values.add(value).size === 2) terminal.warn(`${option.long} takes one value; only the last one is used`);
+    });
+  }
+}
+
+/**
+ * Keeps `invite list` from inviting a user named "list". Such an argument needs a confirmation, or `--yes`.
+ * @param isAlias - whether the command was typed with an alias
+ * @throws {@link WizardError} `usage`
+ */
+async function checkFirstArgument(
+  { terminal }: Invocation,
+  command: ParsedCommand,
+  parser: Parser,
+  isAlias: boolean,
+): Promise<void> {
+  const word = findMisreadArgument(command, parser.args);
+  if (word === undefined) return;
+  // Without access to give, `invite` rejects such a word itself, with a better hint.
+  const givesAccess = ['role', 'read', 'write', 'readwrite'].some((option) => option in parser.opts());
+  if (command.name === 'invite' && !isAlias && !givesAccess) return;
+  const problem = `${command.name} has no subcommand "${word}"`;
+  const help: NextStep = { text: 'for its arguments', command: [...command.name.split(' '), '--help'] };
+  if (isAlias)
+    throw usageError(problem, [help, { text: `to use "${word}" as an argument, spell the command "${command.name}"` }]);
+  if (parser.optsWithGlobals<GlobalOptions>().yes === true)
+    return terminal.warn(`${problem}; it is used as an argument`);
+  if (!terminal.interactive) throw usageError(problem, [help, { text: `to use "${word}" as an argument, add --yes` }]);
+  const { confirmChange } = await import('../cli/prompts/ask.js');
+  if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
+}
+
+/** These commands also take endpoints from elsewhere: from DIR or a member's files, and from etcdctl's variables. */
+const findsEndpoints = /^(adopt$|kv )/;
+
+function addCommand(
+  parser: Parser,
+  command: ParsedCommand,
+  invocation: Invocation,
+  finish: (code: ExitCode) => void,
+): void {
+  addSyntax(parser.description(command.summary), command);
+  warnOfRepeatedOptions(parser, invocation);
+  parser.action(async () => {
+    const typed = leadingWords(invocation.args);
+    if (command.isDefault) {
+      // After an option, a command would be taken for a host of `init`.
+      if (typed.length === 0 && parser.args.length > 0) parser.error('the command has to come before its options');
+      takeHostsFromSet(parser, invocation.args);
+    }
+    const isAlias = !`${typed.join(' ')} `.startsWith(`${command.name} `);
+    const given = parser.optsWithGlobals<GlobalOptions>();
+    const options = new Set(parser.options.map((option) => option.attributeName()));
+    const named = parser.registeredArguments
+      .map((argument, index) => [argument.name(), parser.processedArgs[index]] as const)
+      .filter(([name]) => !options.has(name));
+    const isUrgent = typeof command.isUrgent === 'function' ? command.isUrgent(given) : command.isUrgent;
+    const context = { ...(await contextOf(invocation, given)), isUrgent };
+    const all = { ...given, ...Object.fromEntries(named) };
+    // QUORATE_DIR may have been set for this command only.
+    const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
+    await withCaller({ program: cliInvocationName(), dir }, async () => {
+      await checkFirstArgument(invocation, command, parser, isAlias);
+      if (options.has('endpoints') && !findsEndpoints.test(command.name)) refuseUnusedCredentials(parser.opts());
+      try {
+        finish(await runCommand(command, context, all, parser.processedArgs));
+      } catch (error) {
+        const { explainByState } = await import('../cli/commands/state-errors.js');
+        throw addStoreHint(await explainByState(error, context, all));
+      } finally {
+        context.terminal.releaseMessages();
+        context.terminal.showNextSteps();
+      }
+    });
+  });
+}
+
+async function runCommand(
+  command: ParsedCommand,
+  context: Context,
+  given: GlobalOptions,
+  operands: Operands,
+): Promise<ExitCode> {
+  const [work, { runGuarded }, { printResult }] = await Promise.all([
+    loadCommand(command),
+    import('../cli/guard.js'),
+    import('../cli/result.js'),
+  ]);
+  if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
+  return runGuarded(command, context, given, async () => {
+    const result = (await work(context, given, operands)) ?? exitCodes.done;
+    context.terminal.endProgress();
+    return typeof result === 'number' ? result : printResult(context.terminal, given, result);
+  });
+}
+
+function newProgram({ terminal }: Invocation): Parser {
+  const program = new Parser('quorate')
+    .description('Sets up and manages etcd-compatible clusters with mutual TLS and access control.')
+    .version(version(), '-V, --version')
+    .configureHelp(helpFormat)
+    .configureOutput({
+      writeOut: (text) => terminal.result(text.trimEnd()),
+      writeErr: (text) => terminal.say(text.trimEnd()),
+      // Commander stops at the first mistake; `reportMistakes` prints them all.
+      outputError: () => {},
+      getOutHelpWidth: () => terminal.columns,
+      getErrHelpWidth: () => terminal.columns,
+    })
+    .showSuggestionAfterError(false)
+    .exitOverride();
+  return addGlobalOptions(program).hook('preSubcommand', async (_, parser) => {
+    if (parser.name() === 'init') await addEtcdFlags(parser, program.args);
+  });
+}
+
+/** `help user add` -> `user add --help`. Commander's own help command takes only one word. */
+const withHelpOption = (args: readonly string[]): readonly string[] =>
+  leadingWords(args)[0] === 'help' ? withHelpOption([...args.toSpliced(args.indexOf('help'), 1), '--help']) : args;
+
+/** Whether the words name a command, or ask for the help of a group. Commander would take others for hosts of `init`. */
+function isKnown(words: readonly string[]): boolean {
+  const [first, second = 'help'] = words;
+  return (
+    first === undefined || findSpelling(words) !== undefined || (groupOf(first) !== undefined && second === 'help')
+  );
+}
+
+async function refuse({ args, terminal, environment }: Invocation, reason?: string): Promise<ExitCode> {
+  const givenDir = optionValue(args, '--dir') || environment.QUORATE_DIR || undefined;
+  const dir = terminal.path(resolveDir(givenDir));
+  const { reportMistakes } = await import('../cli/usage.js');
+  await reportMistakes({ args, dir, givenDir, terminal, interactive: terminal.interactive }, reason);
+  return exitCodes.usage;
+}
+
+/**
+ * Parses a command line and runs its command.
+ * @throws what the command throws
+ */
+export async function parseAndRun(typed: Invocation): Promise<ExitCode> {
+  const invocation = { ...typed, args: withHelpOption(typed.args) };
+  const { args, terminal } = invocation;
+  const words = leadingWords(args);
+  if (!isKnown(words) || findStrayValue(args) !== undefined) return refuse(invocation);
+  if (words.length === 0 && args.some((arg) => ['--help', '-h'].includes(arg)) && !args.includes('--all')) {
+    terminal.result(overviewText(terminal.columns));
+    return exitCodes.done;
+  }
+  let code: ExitCode = exitCodes.done;
+  const finish = (ended: ExitCode): void => {
+    code = ended;
+  };
+  const program = newProgram(invocation);
+  for (const { command, words: path, isShortcut } of places) {
+    const isDefault = command.kind !== 'passed' && command.isDefault === true;
+    const parser = parserAt(program, path, { hidden: isShortcut, isDefault }).summary(command.summary);
+    addExamples(parser, command, invocation);
+    if (command.kind !== 'passed') addCommand(parser, command, invocation, finish);
+  }
+  groupByTask(program);
+  try {
+    await program.parseAsync(args, { from: 'user' });
+    return code;
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error;
+    if (error.exitCode === 0) return exitCodes.done;
+    return error.code === 'commander.help' ? exitCodes.usage : refuse(invocation, error.message);
+  }
+}

@@ -1,0 +1,20 @@
+import { completionSubcommand } from '#templates/shell';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
+import type { Invocation } from './command-line.js';
+
+/**
+ * Runs one command line. `serve` and shell completion bypass the parser, because their startup time matters.
+ * @throws what the command throws
+ */
+export async function runCli(invocation: Invocation): Promise<ExitCode> {
+  const { args, terminal, environment } = invocation;
+  const [name, ...rest] = args;
+  if (name === completionSubcommand) {
+    const { renderCompletions } = await import('../cli/completion/complete.js');
+    terminal.bytes(await renderCompletions(rest, environment));
+    return exitCodes.done;
+  }
+  if (name === 'serve') return (await import('../cli/commands/serve.js')).serveCommand(rest);
+  const { parseAndRun } = await import('./command-line.js');
+  return parseAndRun(invocation);
+}

@@ -1,0 +1,42 @@
+// `access apply --file` writes no kit and no history, so only what reads the store's own dates can enforce its dates.
+
+import { readClientFiles } from '#pki';
+import { endsGrants, requireEnforcer } from '../../../../access/probes/end-dates.js';
+import type { Workspace } from '../../../../members/workspace.js';
+import { enforcerOf } from '../../../../plan/enforcer.js';
+import { mapConcurrent } from '../../../../util/concurrent.js';
+import { WizardError } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { resolveOptionalPath } from '../../catalogue/options.js';
+import type { ConnectionOptions, Context } from '../../command.js';
+import { parseEndpointsOption, withEndpointUrls } from '../store-connection.js';
+
+async function doEndpointsEndGrants({ signal }: Context, given: ConnectionOptions): Promise<boolean> {
+  const [ca, certificate, key] = [given.cacert, given.cert, given.key].map(resolveOptionalPath);
+  const tls = await readClientFiles({ ca, certificate, key });
+  const found = await mapConcurrent(parseEndpointsOption(withEndpointUrls(given)), (url) =>
+    endsGrants(url, tls, signal),
+  );
+  return found.includes(true) && !found.includes(false);
+}
+
+/**
+ * @param workspace - Undefined with `--endpoints`.
+ * @throws {@link WizardError} `answer-refused` if nothing would enforce the end dates of a file.
+ */
+export async function requireEnforcerOfFile(
+  context: Context,
+  given: ConnectionOptions,
+  workspace: Workspace | undefined,
+): Promise<void> {
+  if (workspace === undefined) {
+    if (await doEndpointsEndGrants(context, given)) return;
+  } else if (!['portal', 'certificate'].includes(enforcerOf(workspace.plan))) return requireEnforcer(workspace);
+  throw new WizardError(
+    'answer-refused',
+    "the file's end dates can't be enforced: this store does not end roles itself",
+    {
+      hint: `put these users into the cluster's plan, with the portal if they need it: ${command('portal')}`,
+    },
+  );
+}

@@ -1,0 +1,164 @@
+import { isDeepStrictEqual } from 'node:util';
+import { intervalOf } from '#cluster';
+import { dayMs } from '#pki';
+import { eventColumns, grantColumns, toCsv } from '../../../../access/history/csv.js';
+import type { AccessHistory } from '../../../../access/history/events.js';
+import { unknownAuthor } from '../../../../access/history/events.js';
+import { describeEvent, describeRanges } from '../../../../access/history/format.js';
+import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../../access/history/grants.js';
+import { summarizeHistory } from '../../../../access/history/log.js';
+import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../../access/history/permissions.js';
+import { synchronizeHistory } from '../../../../access/records/synchronize.js';
+import { openWorkspace } from '../../../../members/workspace.js';
+import { observeStore } from '../../../../operations/credentials/observe.js';
+import type { Plan } from '../../../../plan/plan.js';
+import { expiryRule, parseExpiry } from '../../../../plan/until.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.js';
+import { didYouMean } from '../../../../util/nearest.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import type { Terminal } from '../../terminal.js';
+import { readPlan } from '../plan-file.js';
+
+/**
+ * Returns the period that `--at` selects, in epoch milliseconds: a whole day in UTC, or a single moment. Without
+ * `--at`, the period is unbounded.
+ */
+function periodOf(given: Options<'access history'>, now: Date): readonly [start: number, end: number] {
+  const at = given.at === 'today' ? now.toISOString().slice(0, 10) : given.at;
+  if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
+  const finding = expiryRule(at);
+  if (finding !== undefined) throw usageError(`--at: ${finding.what}`, finding.hint);
+  return at.includes('T') ? [parseExpiry(at), parseExpiry(at) + 1] : [parseExpiry(at) - dayMs, parseExpiry(at)];
+}
+
+export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
+  if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
+  if (given.key === '') throw usageError('--key may not be empty');
+  const [start, end] = periodOf(given, context.now());
+  const plan = await readPlan(context);
+  const { history: all, isComplete } = await synchronizeHistory(plan, dir);
+  if (!isComplete) terminal.warn('neither the store nor the portal can be read: recent portal events may be missing');
+  if (all.length === 0)
+    terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);
+  else await warnOfUnrecordedChanges(context, plan, all);
+  const own = all.filter(({ user }) => given.user === undefined || user === given.user);
+  if (given.user !== undefined && own.length === 0 && all.length > 0) {
+    const names = [...new Set(all.map(({ user }) => user))].filter((user) => user !== '');
+    terminal.warn(
+      `the history has no user ${quoteValue(given.user)}; ${didYouMean(given.user, names) ?? 'names are case-sensitive'}`,
+    );
+  }
+  const asCsv = given.csv === true;
+  if (given.events === true) {
+    const history = own.filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end);
+    const events = history.map((event) => ({ ...event, permissions: describeRanges(event) }));
+    return {
+      json: () => ({ events }),
+      text: () => (asCsv ? terminal.bytes(toCsv(events, eventColumns)) : printEvents(terminal, events)),
+    };
+  }
+  if (given.key !== undefined) {
+    const grants = keyAccessFromHistory(all, intervalOf({ key: Buffer.from(given.key) })).filter(
+      (grant) => (given.user ?? grant.user) === grant.user && wasHeldDuring(grant, start, end),
+    );
+    return {
+      json: () => ({ grants }),
+      text: () =>
+        asCsv
+          ? terminal.bytes(toCsv(grants, [...grantColumns, 'access', 'allowedBy']))
+          : printKeyAccess(terminal, grants),
+      footer: explainUnknowns(grants),
+    };
+  }
+  const grants = grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end));
+  return {
+    json: () => ({ grants }),
+    text: () => (asCsv ? terminal.bytes(toCsv(grants, grantColumns)) : printGrants(terminal, grants)),
+  };
+}
+
+/**
+ * Warns if the store's users or roles differ from the history. Changes that were made with etcdctl are recorded only by
+ * the next apply or upkeep.
+ */
+async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
+  const observed = await observeStore(openWorkspace(context, plan), {});
+  if ('unknown' in observed) return;
+  const { roles, users } = observed.store;
+  const log = summarizeHistory(history);
+  const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];
+  const differing = [
+    ...[...new Set([...roles.keys(), ...log.roles.keys()])].filter(
+      (role) => unloggedPermissions(log, role, roles.get(role), unknownAuthor).length > 0,
+    ),
+    ...[...new Set([...users.keys(), ...log.users.keys()])].filter(
+      (user) => !isDeepStrictEqual(new Set(users.get(user)), new Set(loggedRoles(user))),
+    ),
+  ];
+  if (differing.length > 0)
+    context.terminal.warn(
+      `the history lacks changes in the store to ${formatNames(differing)}; ${command('upkeep')} records them`,
+    );
+}
+
+function formatEnd({ to, until }: Pick<RoleGrant, 'to' | 'until'>): string {
+  if (to !== undefined) return formatTimestamp(to);
+  return until === undefined ? '-' : `due ${formatTimestamp(until)}`;
+}
+
+function printKeyAccess(terminal: Terminal, grants: readonly KeyAccess[]): void {
+  terminal.table([
+    ['USER', 'ACCESS', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ALLOWED BY'],
+    ...grants.map((grant) => [
+      quoteIfNeeded(grant.user),
+      grant.access,
+      quoteIfNeeded(grant.role),
+      formatTimestamp(grant.from),
+      formatEnd(grant),
+      grant.grantedBy,
+      grant.allowedBy ?? '-',
+    ]),
+  ]);
+}
+
+function explainUnknowns(grants: readonly KeyAccess[]): readonly string[] {
+  const notes: string[] = [];
+  if (grants.some(({ grantedBy, allowedBy }) => [grantedBy, allowedBy].includes(unknownAuthor)))
+    notes.push('a change by "unknown" has the time at which it was detected, and may be older');
+  if (grants.some(({ access }) => access === 'unknown'))
+    notes.push("the access is unknown for the time before a role's permissions were first recorded");
+  return notes;
+}
+
+function printGrants(terminal: Terminal, grants: readonly RoleGrant[]): void {
+  terminal.table([
+    ['USER', 'ROLE', 'FROM (UTC)', 'TO (UTC)', 'GRANTED BY', 'ENDED BY', 'SOURCE'],
+    ...grants.map(({ user, role, from, to, until, grantedBy, endedBy = '-', source }) => [
+      quoteIfNeeded(user),
+      quoteIfNeeded(role),
+      formatTimestamp(from),
+      formatEnd({ to, until }),
+      grantedBy,
+      endedBy,
+      source,
+    ]),
+  ]);
+}
+
+function printEvents(terminal: Terminal, events: AccessHistory): void {
+  terminal.table([
+    ['TIME (UTC)', 'USER', 'BY', 'EVENT'],
+    ...events.map((event) => [
+      formatTimestamp(event.at),
+      event.user === '' ? '-' : quoteIfNeeded(event.user),
+      event.by,
+      `${describeEvent(event)}${event.reason ? `: ${event.reason}` : ''}`,
+    ]),
+  ]);
+}

@@ -1,0 +1,266 @@
+import { join } from 'node:path';
+import { ClusterError } from '#cluster';
+import { emptyCrlNote, ensureFolder, publicMode, readClientFiles, writeNewFile } from '#pki';
+import { recordDeclaredAccess } from '../../../access/ever-declared.js';
+import { needsCaImport } from '../../../artifacts/missing-ca.js';
+import { importCa } from '../../../certificates/ca.js';
+import { importCaHistory } from '../../../certificates/ca-history.js';
+import { requireSameCa } from '../../../dir/adopted-ca.js';
+import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../../dir/adoption.js';
+import { recordAuth } from '../../../dir/auth-state.js';
+import { protectFromGit } from '../../../dir/gitignore.js';
+import { kitFiles, kitsFolder, planFile, runFolder } from '../../../dir/layout.js';
+import { replaceRecord } from '../../../dir/record-write.js';
+import { undoOnFailure } from '../../../dir/undo.js';
+import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../../doctor/finding.js';
+import { toDoctorReport } from '../../../doctor/skipped.js';
+import { examineUnmanagedCluster } from '../../../doctor/unmanaged.js';
+import { runtimeFor } from '../../../members/runtime/runtimes.js';
+import { openWorkspace, reopenWorkspace } from '../../../members/workspace.js';
+import { buildAdoptionPlan, toPlanMembers } from '../../../operations/adopt/adopted-plan.js';
+import type { CertificateLogin } from '../../../operations/adopt/behaviour.js';
+import { describeLimits } from '../../../operations/adopt/behaviour.js';
+import { tryImportedRevocations } from '../../../operations/adopt/client-ca.js';
+import { recordAdoptionClient, recordClientsNear } from '../../../operations/adopt/clients.js';
+import { enableAuthHint } from '../../../operations/adopt/hints.js';
+import {
+  inspectRunningCluster,
+  inspectRunningMembers,
+  openPeerPortFindings,
+} from '../../../operations/adopt/inspect.js';
+import { detectExternalManager } from '../../../operations/adopt/owner.js';
+import { refreshAdoptedMembers, requireOneCluster } from '../../../operations/adopt/refresh.js';
+import { withTemporaryClient } from '../../../operations/adopt/temporary-client.js';
+import { applyPlanFiles } from '../../../operations/plan-files.js';
+import { parsePlanText } from '../../../plan/parse.js';
+import type { Plan } from '../../../plan/plan.js';
+import { usersOf } from '../../../plan/plan.js';
+import { printPlan } from '../../../plan/print.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { formatNames, pluralize } from '../../../util/format.js';
+import { type Options, resolveOptionalPath } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { printPlanFinding } from '../report.js';
+import {
+  keepCredentials,
+  keepLogin,
+  readCa,
+  replaceLogin,
+  requireAcceptedCa,
+  tryCertificate,
+  updateAdminKit,
+} from './adopt-credentials.js';
+import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
+import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
+import { printDoctorFindings, withAllEndpoints } from './doctor.js';
+import { findPlan } from './plan-file.js';
+import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
+
+/** Runs `quorate adopt`, which writes only to DIR. Exits with 2 if it finds security problems in the cluster. */
+export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {
+  const existing = await findPlan(context);
+  return adopt(context, given, existing).catch(async (cause: unknown) => {
+    if (!(cause instanceof ClusterError)) throw cause;
+    const hint = await connectionHint(context, cause, given, existing);
+    throw hint === undefined ? cause : new ClusterError(cause.code, cause.message, { cause, hint });
+  });
+}
+
+async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<ExitCode> {
+  const { dir } = context;
+  if (existing !== undefined && given.caKey !== undefined)
+    throw usageError(`${dir} already has a plan`, [
+      { command: ['cert', 'ca-import', given.cacert ?? 'CA-CERTIFICATE', given.caKey] },
+    ]);
+  if (existing !== undefined && given.user !== undefined && given.endpoints === undefined)
+    return replaceLogin(context, given, existing);
+  if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
+  if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
+  if (existing !== undefined) {
+    const hint = 'choose another folder with --dir';
+    throw new WizardError('plan-differs', `${join(dir, planFile)} already exists`, { hint });
+  }
+  const ca = await readCa(context, given);
+  if (ca === undefined || given.cert !== undefined)
+    return withAllEndpoints(context, given, (store) => adoptStore(context, given, store, ca));
+  return withTemporaryClient(ca, context.now(), (files) =>
+    withAllEndpoints(context, { ...given, ...files }, (store) =>
+      adoptStore(context, given, { ...store, paths: { ca: store.paths.ca } }, ca),
+    ),
+  );
+}
+
+async function adoptStore(
+  context: Context,
+  given: Options<'adopt'>,
+  store: StoreHandle,
+  ca: OpenedCa | undefined,
+): Promise<ExitCode> {
+  const { dir, signal } = context;
+  const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
+  if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
+  const external = (await detectExternalManager(running, given.cacert)) ?? (given.external === true ? {} : undefined);
+  const login = await tryCertificate(context, store);
+  const ignoresCertificateNames = login === 'ignored';
+  const adopted = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
+  if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
+  return undoOnFailure(context, () => writeAdoption(context, given, { ...adopted, store, ca, running, login }));
+}
+
+interface Adoption extends ReturnType<typeof buildAdoptionPlan> {
+  readonly store: StoreHandle;
+  readonly ca: OpenedCa | undefined;
+  readonly running: Awaited<ReturnType<typeof inspectRunningCluster>>;
+  readonly login: CertificateLogin;
+}
+
+async function writeAdoption(context: Context, given: Options<'adopt'>, adoption: Adoption): Promise<ExitCode> {
+  const { dir, terminal, signal } = context;
+  const { plan, leftOut, lostNames, store, ca, running, login } = adoption;
+  const path = await writePlan(context, plan, store);
+  await recordCluster(dir, plan);
+  const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
+  if (given.cert !== undefined && given.key !== undefined) await recordAdoptionClient(dir, given.cert, given.key);
+  const clients = await recordClientsNear(dir, files, store.tls);
+  await recordAdoptedUsers(dir, [...running.access.users.keys()]);
+  await keepSignIn(context, given, store, { login, hasCaKey: ca !== undefined });
+
+  const findings = dedupeAndSortFindings([
+    ...(await examineUnmanagedCluster(store, context)),
+    ...(await openPeerPortFindings(running.members, signal)),
+  ]);
+  if (login !== 'auth-off') await recordAuth(plan, dir, true);
+  const unsafe = withAuthHint(findings, plan, clients);
+  printAdoption(context, given, { path, leftOut, unsafe });
+  sayWritten(context, plan, leftOut);
+
+  await importAndApply(context, given, plan, ca);
+  await updateAdminKit(context);
+  sayLostNames(context, lostNames);
+  for (const limit of await describeLimits(openWorkspace(context, plan), login)) terminal.say(`note: ${limit}`);
+  if (await needsCaImport(plan, dir)) sayNext(context, given, store);
+  else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
+  for (const line of runtimeFor(plan).texts.adoption(dir)) terminal.say(line);
+  return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
+}
+
+/** Records which members, users and roles existed before Quorate. */
+async function recordCluster(dir: string, plan: Plan): Promise<void> {
+  await ensureFolder(join(dir, runFolder));
+  const names = plan.members.map(({ name }) => name);
+  if ((await runtimeFor(plan).driver.manager(dir)) === 'user') await recordAdoptedMembers(dir, names);
+  await recordDeclaredAccess(dir, plan.access);
+  await protectFromGit(dir, plan);
+}
+
+/**
+ * Saves the credentials that later commands sign in with. With the CA key, root gets its own certificate, so the
+ * password is then saved only if the cluster does not authenticate users by certificate.
+ */
+async function keepSignIn(
+  context: Context,
+  given: Options<'adopt'>,
+  { tls }: StoreHandle,
+  { login, hasCaKey }: { readonly login: CertificateLogin; readonly hasCaKey: boolean },
+): Promise<void> {
+  await keepCredentials(context.dir, hasCaKey ? { ca: tls.ca } : tls);
+  if (login === 'ignored' || (login === 'user' && !hasCaKey)) await keepLogin(context, given);
+}
+
+/** Extends the finding that auth is disabled with the clients that need a user before it is enabled. */
+function withAuthHint(
+  findings: readonly DoctorFinding[],
+  { members }: Plan,
+  clients: readonly KnownClient[],
+): DoctorFinding[] {
+  const others = clients.filter(({ name }) => !members.some((member) => member.name === name));
+  return findings.map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(others) } : found));
+}
+
+interface AdoptionResult {
+  /** The path of the plan file. */
+  readonly path: string;
+  readonly leftOut: readonly string[];
+  readonly unsafe: readonly DoctorFinding[];
+}
+
+function printAdoption(
+  { terminal }: Context,
+  { json }: Options<'adopt'>,
+  { path, leftOut, unsafe }: AdoptionResult,
+): void {
+  const { found, skipped } = toDoctorReport(unsafe);
+  if (json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
+  else {
+    terminal.result(terminal.resultPath(path));
+    printDoctorFindings(terminal, unsafe);
+  }
+}
+
+function sayLostNames({ terminal }: Context, names: readonly string[]): void {
+  if (names.length === 0) return;
+  terminal.say(
+    `new certificates will not include ${names.join(', ')}: if clients use these names, add them to the members' addresses in the plan`,
+  );
+}
+
+async function importAndApply(
+  context: Context,
+  given: Options<'adopt'>,
+  plan: Plan,
+  ca: OpenedCa | undefined,
+): Promise<void> {
+  const { dir, terminal } = context;
+  if (ca !== undefined && (await needsCaImport(plan, dir))) {
+    const notes = await importCa(context, ca, { plan, confirmWarnings: confirmWarnings(context, given) });
+    terminal.done(`imported the CA ${ca.certificates[0].commonName}`);
+    for (const note of notes) if (note !== emptyCrlNote) terminal.say(`note: ${note}`);
+  }
+  const caFile = given.caKey ?? given.cacert;
+  if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
+  if (ca === undefined) return;
+  const steps = await applyPlanFiles(await reopenWorkspace(context));
+  const written = new Set(steps.map(({ artifact }) => artifact.path));
+  const withKits = usersOf(plan)
+    .map(({ name }) => name)
+    .filter((name) => written.has(kitFiles(name).certificate));
+  if (withKits.length > 0)
+    terminal.say(
+      `issued a key and a certificate for ${formatNames(withKits)}, in ${terminal.path(join(dir, kitsFolder))}`,
+    );
+  await tryImportedRevocations(openWorkspace(context, plan));
+}
+
+/** Updates the plan with the membership changes that another tool, such as kubeadm, has made. */
+async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
+  const { dir, terminal, signal } = context;
+  const members = await withClient(context, given, async (client) => {
+    await requireOneCluster(client, signal);
+    return toPlanMembers(await inspectRunningMembers(client, signal));
+  });
+  const { ca } = await readClientFiles({ ca: resolveOptionalPath(given.cacert) });
+  const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
+  const path = join(dir, planFile);
+  if (given.json === true) terminal.json({ plan: path, added, removed });
+  else terminal.result(terminal.resultPath(path));
+  if (removed.length > 0) terminal.say(`removed from the plan: ${removed.join(', ')}`);
+  if (added.length > 0) terminal.say(`added to the plan: ${added.join(', ')}`);
+  terminal.say(
+    `the plan has the ${pluralize(members.length, 'member')} of the cluster; nothing was changed on the cluster`,
+  );
+  return exitCodes.done;
+}
+
+async function writePlan(context: Context, plan: Plan, { client }: StoreHandle): Promise<string> {
+  const { dir, terminal } = context;
+  const path = join(dir, planFile);
+  const origin = `${adoptedHeader}, from ${client.endpoints.join(', ')}. Users keep the passwords that they have in the store.\n`;
+  const text = origin + printPlan(plan);
+  for (const warning of parsePlanText(text, path).warnings) printPlanFinding(terminal, warning);
+  await ensureFolder(dir);
+  await writeNewFile(path, text, publicMode);
+  await replaceRecord(context, text);
+  return path;
+}

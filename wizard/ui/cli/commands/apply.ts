@@ -1,0 +1,164 @@
+import { join } from 'node:path';
+import { reportDifference } from '../../../access/difference.js';
+import { isRefuted, verificationsJson } from '../../../access/probes/verification.js';
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
+import { type ApplyStep, formatChangeCount } from '../../../artifacts/apply.js';
+import { artifactTitle } from '../../../artifacts/kinds.js';
+import { planFile } from '../../../dir/layout.js';
+import { alarmKinds } from '../../../members/client/maintenance.js';
+import { releaseWords } from '../../../members/packaging/release.js';
+import type { Workspace } from '../../../members/workspace.js';
+import { reopenWorkspace } from '../../../members/workspace.js';
+import type { ApplyOptions } from '../../../operations/apply/apply.js';
+import { applyChanges, planApply } from '../../../operations/apply/apply.js';
+import type { PlannedApply } from '../../../operations/apply/changes.js';
+import { watchAccess } from '../../../operations/credentials/observe.js';
+import { verifyAllRevocations } from '../../../operations/credentials/verify.js';
+import type { Change } from '../../../operations/edits/change.js';
+import { isAutomatic, summarizeChanges } from '../../../operations/edits/change.js';
+import { isTrustWithdrawal } from '../../../operations/edits/trust.js';
+import { createsAuthority } from '../../../operations/plan-files.js';
+import { warnOfAlarms } from '../../../operations/start/alarms.js';
+import { exitCodes, WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { usageError } from '../../../util/errors/usage.js';
+import type { Options } from '../catalogue/options.js';
+import { parseReleaseOptions } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { confirm, confirmChange } from '../prompts/ask.js';
+import type { CommandResult } from '../result.js';
+import type { Terminal } from '../terminal.js';
+import { editWords, readApplyTarget } from './apply-edits.js';
+import { describeMatch, printChanges, printChangeWarnings, sayNewKits } from './changes.js';
+import { revocationPrompt } from './confirm.js';
+import { describeLeftChanges, suggestStart } from './installation-steps.js';
+
+/** Whether a command starts a new or stopped cluster. At a terminal, it lists that among the changes, and asks. */
+export const startsCluster = ({ interactive }: Terminal, given: Options<'apply' | 'plan'>): boolean =>
+  given.live === true || (interactive && given.yes !== true && given.json !== true);
+
+export async function applyCommand(context: Context, given: Options<'apply'>): Promise<CommandResult> {
+  const { terminal } = context;
+  const { workspace, savedText } = await readApplyTarget(context, given);
+  const release = parseReleaseOptions(given);
+  const starts = startsCluster(terminal, given) || editWords(given).length > 0;
+  const options = {
+    release,
+    starts,
+    savedText,
+    allowsDowngrade: given.allowDowngrade === true,
+    listsConnections: given.restart !== false,
+  };
+  const namesRelease = Object.values(release).some(Boolean);
+  const { control } = workspace.runtime.driver;
+  if (namesRelease && control !== 'ssh')
+    terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
+  if (options.allowsDowngrade && control !== 'ssh' && (control === 'none' || workspace.plan.cluster.engine !== 'etcd'))
+    terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
+  const planned = await planApply(workspace, options);
+  if (planned.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');
+  const ofMembers = planned.changes.filter((change) => change.kind === 'member' && isAutomatic(change));
+  if (given.restart === false && ofMembers.length > 0)
+    throw usageError(
+      `--no-restart is for changes of access, and these change members: ${summarizeChanges(ofMembers)}`,
+      `omit it, or apply only users and roles: ${command('access apply --no-restart')}`,
+    );
+  await reviewChanges(context, given, workspace, planned);
+  const result = await applyAndReport(context, workspace, planned, options);
+  if (planned.isIdle && result.exitCode === undefined) await suggestStart(terminal, await reopenWorkspace(workspace));
+  return result;
+}
+
+/**
+ * Lists the changes, and asks whether to make them. A script needs no confirmation to write files, if the cluster
+ * does not run and loses no user or trusted CA, or if no edit is pending and nothing else differs.
+ */
+async function reviewChanges(
+  context: Context,
+  given: Options<'apply'>,
+  workspace: Workspace,
+  planned: PlannedApply,
+): Promise<void> {
+  const { terminal } = context;
+  const { changes, unknown, isIdle } = planned;
+  if (given.json !== true && !isIdle) printChanges(terminal, workspace.plan, planned);
+  else if (terminal.interactive && given.yes !== true) printChanges(terminal, workspace.plan, planned, terminal.say);
+  printChangeWarnings(terminal, changes);
+  for (const { message } of unknown) terminal.warn(message);
+  if (given.yes === true || (!changes.some(isAutomatic) && unknown.length === 0)) return;
+  if (isIdle && !changes.some(isTrustWithdrawal)) {
+    const names = await usersMissingFromPlan(workspace);
+    return names.length === 0 ? undefined : revocationPrompt(context, given)(names);
+  }
+  if (!terminal.interactive) {
+    if (unknown.length === 0 && changes.filter(isAutomatic).every(({ kind }) => kind === 'files')) return;
+    throw usageError('there is no terminal to ask on, so nothing was changed', [{ command: confirmedCommand(given) }]);
+  }
+  if (!(await confirmChanges(changes))) throw new WizardError('cancelled', 'cancelled: nothing was changed');
+}
+
+const confirmedCommand = (given: Options<'apply'>): string[] => [
+  'apply',
+  ...(given.live ? ['--live'] : []),
+  '--yes',
+  ...(given.restart === false ? ['--no-restart'] : []),
+  ...(given.allowDowngrade ? ['--allow-downgrade'] : []),
+  ...editWords(given),
+  ...releaseWords(parseReleaseOptions(given)),
+];
+
+/** If a change may lock a client out, pressing Enter does not apply it. */
+export const confirmChanges = (changes: readonly Change[]): Promise<boolean> =>
+  (changes.some(({ warning }) => warning !== undefined) ? confirmChange : confirm)('Apply these changes?');
+
+/** Makes changes that were confirmed. */
+export async function applyAndReport(
+  context: Context,
+  workspace: Workspace,
+  planned: PlannedApply,
+  options: ApplyOptions,
+): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  const { changes, steps, live, isIdle } = planned;
+  terminal.holdMessages();
+  const compare = isIdle ? undefined : await watchAccess(workspace, undefined, planned.storeAccess);
+  const left = await applyChanges(workspace, planned, options);
+  if (options.savedText !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
+  const difference = (await compare?.()) ?? [];
+  reportDifference(terminal, difference);
+  const revocations = isIdle ? [] : await verifyAllRevocations(workspace);
+  const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];
+  const json = () => ({
+    dir,
+    changes,
+    left,
+    difference,
+    verifications: verificationsJson(verifications),
+  });
+  const { plan } = workspace;
+  if (left.length > 0 && steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
+  if (!isIdle || !createsAuthority(steps)) sayNewKits(context, plan, steps);
+  if (left.length > 0) {
+    const footer = await describeLeftChanges(terminal, workspace, { changes: left, live });
+    const summary = { headline: `${plan.cluster.name} does not match its plan yet`, isDone: false, verifications };
+    return { json, summary, footer, exitCode: verifications.some(isRefuted) ? exitCodes.failed : exitCodes.pending };
+  }
+  if (isIdle) return { json, summary: { headline: describeWrittenFiles(context, steps) } };
+  // An alarm stays raised after the quota was increased.
+  warnOfAlarms(workspace, alarmKinds(live.serving));
+  return { json, summary: { ...describeMatch(plan, verifications), verifications } };
+}
+
+export function describeWrittenFiles({ terminal, dir }: Context, steps: readonly ApplyStep[]): string {
+  const folder = terminal.path(dir);
+  return steps.length === 0 ? `no file in ${folder} needs a change` : `made ${formatChangeCount(steps)} in ${folder}`;
+}
+
+/** Formats each step as an aligned line, such as `create users/app/app.crt certificate of app`. */
+export function formatApplySteps(steps: readonly ApplyStep[]): string[] {
+  const width = steps.reduce((widest, { artifact }) => Math.max(widest, artifact.path.length), 0);
+  return steps.map(({ action, artifact, because }) => {
+    const reason = because === '' ? '' : ` (${because})`;
+    return `${action.padEnd(8)} ${artifact.path.padEnd(width)}  ${artifactTitle(artifact)}${reason}`;
+  });
+}

@@ -1,0 +1,41 @@
+import assert from 'node:assert/strict';
+import { verificationsJson } from '../../../access/probes/verification.js';
+import type { AuthOptions } from '../../../operations/apply/auth-review.js';
+import { startAuthReview } from '../../../operations/apply/auth-review.js';
+import { applyPlan } from '../../../operations/apply/phases.js';
+import type { Plan } from '../../../plan/plan.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
+import { reviewLockout } from './access/lockout.js';
+import { prepareAccessPart } from './access/part.js';
+import { sayNewKits } from './changes.js';
+
+export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
+  force: given.yes === true,
+  async reviewLockout(client) {
+    // The review has to appear before auth is enabled, and not below the result.
+    context.terminal.releaseMessages();
+    const reviewed = await reviewLockout(context, plan, client, given);
+    context.terminal.holdMessages();
+    return reviewed;
+  },
+});
+
+export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<CommandResult> {
+  const { workspace, revoke } = await prepareAccessPart(context, given);
+  context.terminal.holdMessages();
+  const review = startAuthReview(
+    workspace,
+    authOptions({ ...context, edited: workspace.edited }, workspace.plan, given),
+  );
+  const applied = await applyPlan(workspace, { parts: ['kits', 'access'], revoke, access: review.options });
+  assert(applied.access);
+  const result = await review.conclude(applied.workspace, applied.access);
+  sayNewKits(context, applied.workspace.plan, applied.steps);
+  const { verifications } = result;
+  return {
+    json: () => ({ ...result, verifications: verificationsJson(verifications) }),
+    summary: { headline: 'users, roles and auth are up to date', verifications },
+  };
+}

@@ -1,0 +1,56 @@
+// Implements `quorate cert renew --check`.
+
+import { daysLeft, replaceFile } from '#pki';
+import { type InventoryEntry, needsRenewal } from '../../../../certificates/due.js';
+import type { Plan } from '../../../../plan/plan.js';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
+import { pluralize } from '../../../../util/format.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+
+export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => ({
+  name: entry.name,
+  standing: entry.standing,
+  path: entry.where,
+  serial: entry.certificate?.serial,
+  notAfter: entry.certificate?.notAfter,
+  renewAt: entry.dueAt,
+  daysLeft: entry.certificate && daysLeft(entry.certificate, now),
+  kind: entry.kind,
+  renewedBy: entry.renewedBy,
+  reason: entry.reason,
+  next: needsRenewal(entry) ? entry.next : undefined,
+});
+
+/** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */
+export async function checkCertificates(
+  { terminal, dir, now }: Context,
+  given: Options<'cert renew'>,
+  plan: Plan,
+  inventory: readonly InventoryEntry[],
+): Promise<ExitCode> {
+  const at = now();
+  const entries = inventory.toSorted((a, b) => Number(b.kind === 'file') - Number(a.kind === 'file'));
+  const metricsFile = resolveOptionalPath(given.metricsFile);
+  if (metricsFile !== undefined) {
+    const { certificateMetrics, upkeepMetrics } = await import('../../../../operations/upkeep/metrics.js');
+    const metrics = [await certificateMetrics(entries, dir, at), await upkeepMetrics(plan, dir, at)];
+    await replaceFile(metricsFile, metrics.join(''), 0o644);
+  }
+  if (given.json === true) terminal.json({ certificates: entries.map((each) => inventoryEntryJson(each, at)) });
+  else {
+    terminal.table(
+      entries.map(({ name, standing, certificate, reason = '' }) => [
+        name,
+        standing,
+        certificate === undefined ? reason : `${pluralize(daysLeft(certificate, at), 'day')} left`,
+      ]),
+    );
+    // Omit the hints when writing metrics, because an hourly cron job would mail them every time.
+    if (metricsFile === undefined)
+      for (const next of new Set(entries.filter(needsRenewal).map((each) => each.next))) terminal.hint(next);
+  }
+  const standings = entries.filter(({ advisory }) => advisory !== true).map(({ standing }) => standing);
+  if (standings.some((standing) => standing !== 'current' && standing !== 'due')) return exitCodes.failed;
+  return standings.includes('due') ? exitCodes.pending : exitCodes.done;
+}

@@ -1,0 +1,147 @@
+import type { LedgerEntry } from '#pki';
+import { verificationsJson } from '../../../../access/probes/verification.js';
+import { formatWarnings } from '../../../../certificates/due.js';
+import { readFileEntries } from '../../../../certificates/inventory/files.js';
+import type { ManagedCertificate } from '../../../../certificates/managed.js';
+import { issuedFolder, kitsFolder, membersFolder } from '../../../../dir/layout.js';
+import { installerHint } from '../../../../members/runtime/installer-hints.js';
+import { runtimeFor } from '../../../../members/runtime/runtimes.js';
+import { openWorkspace, type Workspace } from '../../../../members/workspace.js';
+import {
+  findCertificatesOfOldKeys,
+  inspectCertificates,
+  listRenewable,
+  type PlannedRenewal,
+  planRenewal,
+  previewRenewal,
+  type Renewal,
+  type RenewalRequest,
+  renewCertificates,
+} from '../../../../operations/upkeep/renew.js';
+import { type Plan, rootUserAndRole } from '../../../../plan/plan.js';
+import { certificateDaysRule } from '../../../../plan/rules.js';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { pluralize } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { Fact } from '../../layout.js';
+import { printSummary } from '../../result.js';
+import { readPlanOrStandalone } from '../plan-file.js';
+import { checkCertificates, inventoryEntryJson } from './check.js';
+import { refusePendingKeyTypes } from './pending-edits.js';
+
+export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<ExitCode> {
+  const { renewed, code } = await renewAndReport(context, given);
+  suggestNextSteps(context, renewed);
+  return code;
+}
+
+/**
+ * Renews certificates and prints the result.
+ * @returns The exit code, and the renewed certificates, whose copies elsewhere are now outdated.
+ */
+export async function renewAndReport(
+  context: Context,
+  given: Options<'cert renew'>,
+): Promise<{ readonly code: ExitCode; readonly renewed: readonly ManagedCertificate[] }> {
+  const { terminal } = context;
+  const workspace = openWorkspace(context, await readPlanOrStandalone(context));
+  const listed = await listRenewable(workspace);
+  if (given.check === true) {
+    const inventory = await inspectCertificates(workspace, listed, given.names ?? []);
+    return { code: await checkCertificates(context, given, workspace.plan, inventory), renewed: [] };
+  }
+
+  if (given.newKey === true) await refusePendingKeyTypes(workspace);
+  terminal.holdMessages();
+  const planned = await planRenewal(workspace, listed, parseRequest(given));
+  const dryRun = given.dryRun === true;
+  const renewal = dryRun
+    ? previewRenewal(workspace, planned)
+    : await renewCertificates(workspace, planned, daysOf(given));
+
+  if (given.json === true) terminal.json(await renewalJson(workspace, planned, renewal));
+  else for (const row of expiryRows(renewal)) terminal.resultForScripts(row.join('  '));
+  for (const line of formatWarnings(planned.remaining)) terminal.warn(line);
+  if (!dryRun && planned.newKey) suggestRevocation(context, await findCertificatesOfOldKeys(workspace, planned));
+  if (!dryRun) suggestInstallers(context, workspace, planned.files);
+  const code = printSummary(terminal, {
+    headline: summary(planned, workspace.plan, dryRun),
+    isDone: !dryRun && expiryRows(renewal).length > 0,
+    facts: expiryRows(renewal),
+    verifications: renewal.verifications,
+  });
+  return { code: renewal.onHosts === undefined ? exitCodes.pending : code, renewed: dryRun ? [] : planned.files };
+}
+
+function parseRequest({ names = [], all, newKey, metricsFile }: Options<'cert renew'>): RenewalRequest {
+  if (metricsFile !== undefined) throw usageError('--metrics-file needs --check');
+  if (names.length > 0 && all === true) throw usageError('--all and names exclude each other', 'use only one of them');
+  return { names, all: all === true, newKey: newKey === true };
+}
+
+async function renewalJson(
+  workspace: Workspace,
+  { newKey }: PlannedRenewal,
+  { files, onHosts = [], verifications }: Renewal,
+): Promise<object> {
+  const entries = await readFileEntries(workspace, files);
+  const renewed = [...entries.map((each) => inventoryEntryJson(each, workspace.now())), ...onHosts];
+  return { renewed, ...(newKey && { verifications: verificationsJson(verifications) }) };
+}
+
+const expiryRows = ({ files, onHosts = [] }: Renewal): readonly Fact[] => [
+  ...files.map(({ name, certificate }): Fact => [name, expiryText(certificate?.notAfter)]),
+  ...onHosts.map(({ name, notAfter }): Fact => [name, expiryText(notAfter)]),
+];
+
+const maxNamesShown = 10;
+
+function suggestNextSteps({ terminal }: Context, renewed: readonly ManagedCertificate[]): void {
+  const copied = renewed
+    .filter(({ artifact }) => [kitsFolder, issuedFolder('')].some((folder) => artifact.path.startsWith(`${folder}/`)))
+    .map(({ name }) => name)
+    .filter((name) => name !== rootUserAndRole);
+  const names = copied.length > maxNamesShown ? pluralize(copied.length, 'certificate') : copied.join(', ');
+  if (copied.length > 0) terminal.next(`copies are not renewed: give clients the new files of ${names}`);
+}
+
+/** With `filesOnly`, no command uploads the members' certificates. */
+function suggestInstallers(
+  { terminal }: Context,
+  { plan, dir }: Workspace,
+  renewed: readonly ManagedCertificate[],
+): void {
+  if (plan.cluster.filesOnly === true && renewed.some(({ artifact }) => artifact.path.startsWith(membersFolder)))
+    terminal.next(`install them: ${installerHint(dir)}`);
+}
+
+function suggestRevocation({ terminal }: Context, entries: readonly LedgerEntry[]): void {
+  if (entries.length === 0) return;
+  terminal.next(
+    'the old keys still work; once they are unused, revoke their certificates',
+    command('cert revoke --reason superseded', ...entries.map(({ serial }) => serial)),
+  );
+}
+
+const expiryText = (end: Date | undefined): string => (end === undefined ? '' : `expires ${end.toISOString()}`);
+
+function summary({ files: chosen, hosts, remaining, onlyDue }: PlannedRenewal, plan: Plan, dryRun: boolean): string {
+  const what = pluralize(chosen.length, 'certificate');
+  const isOtherDue = hosts.length > 0 || remaining.some(({ advisory }) => !advisory);
+  if (chosen.length === 0 && isOtherDue) return 'no certificate in DIR needs a renewal';
+  if (chosen.length === 0)
+    return onlyDue ? 'no certificate is due for renewal; --all renews all' : 'there are no certificates';
+  if (dryRun) return `${what} would be renewed`;
+  if (chosen.every(({ artifact }) => !artifact.path.startsWith(membersFolder))) return `${what} renewed`;
+  return `${what} renewed; members reload them automatically${runtimeFor(plan).texts.whenUploaded}`;
+}
+
+function daysOf({ days }: Options<'cert renew'>): number | undefined {
+  if (days === undefined) return undefined;
+  const finding = certificateDaysRule(Number(days));
+  if (finding === undefined) return Number(days);
+  throw usageError(`--days: ${finding.what}`, finding.hint);
+}

@@ -1,0 +1,11 @@
+import { completionScripts, shells } from '#templates';
+import { usageError } from '../../../util/errors/usage.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+
+export async function completionCommand({ terminal }: Context, { shell }: Options<'completion'>): Promise<void> {
+  const known = shells.find((each) => each === shell);
+  if (known === undefined)
+    throw usageError(`there is no completion for ${JSON.stringify(shell)}`, `${shells.join(', ')} are known`);
+  terminal.bytes(completionScripts[known]);
+}

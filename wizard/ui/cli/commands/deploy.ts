@@ -1,0 +1,235 @@
+import { resolve } from 'node:path';
+import { type ApplyStep, formatChangeCount } from '../../../artifacts/apply.js';
+import { requireCa } from '../../../artifacts/missing-ca.js';
+import { listPendingFields } from '../../../dir/plan-store.js';
+import { silentReporter } from '../../../dir/session.js';
+import type { InstallerRelease } from '../../../members/packaging/release.js';
+import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
+import { openWorkspace, type Workspace } from '../../../members/workspace.js';
+import type { DeployPlanOptions } from '../../../operations/apply/deploy.js';
+import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.js';
+import { findOutdatedMembers } from '../../../operations/apply/member-phase/check-first.js';
+import {
+  fetchInstallerReleases,
+  removeFromHosts,
+  selectMembersByName,
+  writeInstallers,
+} from '../../../operations/deploy/deploy.js';
+import {
+  findRevokedUsersAndMembers,
+  recoverRevocationsFromCrl,
+  recoverRevocationsFromHosts,
+} from '../../../operations/deploy/recover.js';
+import { formatFields } from '../../../plan/differences.js';
+import type { Member } from '../../../plan/plan.js';
+import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../../plan/plan.js';
+import { planSchema } from '../../../plan/schema.js';
+import { command } from '../../../util/errors/hints.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { leaveStep } from '../../../util/errors/work.js';
+import { formatNames, pluralize } from '../../../util/format.js';
+import { deploysPlan } from '../catalogue/catalogue.js';
+import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { parseInstallerOptions } from '../installer-options.js';
+import { confirmChange } from '../prompts/ask.js';
+import type { CommandResult } from '../result.js';
+import { adviseInstead } from '../suggestions/explain.js';
+import { formatApplySteps } from './apply.js';
+import { authOptions } from './bootstrap.js';
+import { requireConfirmation, revocationPrompt } from './confirm.js';
+import { createReviews, requireTerminalOrYes } from './deploy-review.js';
+import { suggestRunningInstallers } from './installation-steps.js';
+import { readPlan, withEditedPlan } from './plan-file.js';
+import { rolloutJson } from './rollout-json.js';
+
+/**
+ * Runs `quorate deploy --recover`, which imports revocations after the newest copy of DIR was lost. It deploys nothing,
+ * because this plan may still have users and members that were removed in the lost copy.
+ */
+async function deployRecoverCommand(context: Context, given: Options<'deploy'>, plan: Plan): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  await requireConfirmation(context, given, `Continue from ${dir}? Other copies of it will be refused from now on.`);
+  terminal.holdMessages();
+  const options = openWorkspace(context, plan);
+  const list = resolveOptionalPath(given.crl);
+  const { imported, failures } = await (list === undefined
+    ? recoverRevocationsFromHosts(options)
+    : recoverRevocationsFromCrl(list, options));
+  const { users, members } = await findRevokedUsersAndMembers({ plan, dir });
+  for (const { message } of failures) leaveStep(terminal, `${message}; repeat this command when that host is back`);
+  const renewed = [...members, ...users.filter((name) => name === rootUserAndRole)];
+  if (renewed.length > 0)
+    terminal.say(`first replace these revoked certificates: ${command('cert renew', ...renewed)}`);
+  for (const name of users.filter((each) => each !== rootUserAndRole))
+    terminal.say(`the certificate of ${name} is revoked; if the user was removed: ${command('user remove', name)}`);
+  terminal.next(`update the plan where ${command('member list')} and ${command('access plan')} show differences`);
+  terminal.next('then', command(list === undefined ? 'deploy' : 'deploy --script FOLDER'));
+  return {
+    json: () => ({ imported, revokedUsers: users, revokedMembers: members }),
+    summary: { headline: `imported ${pluralize(imported.length, 'revocation')}; no member was changed` },
+  };
+}
+
+/** All sections of the plan except `access`, for `--keep-access`. */
+const withoutAccess = Object.keys(planSchema.shape).flatMap((section) => (section === 'access' ? [] : [[section]]));
+
+export async function deployCommand(session: Context, given: Options<'deploy'>): Promise<CommandResult> {
+  const fields = given.keepAccess === true ? withoutAccess : undefined;
+  const { edited } = deploysPlan(given) ? await withEditedPlan(session, fields) : session;
+  // New defaults are left to `apply`, which lists them.
+  const context = { ...session, edited: edited && { text: edited.text } };
+  const { terminal, dir } = context;
+  const plan = await readPlan(context);
+  const workspace = openWorkspace(context, plan);
+  // For an etcd that kubeadm manages, `deploy` supports only a restore.
+  const isKubeadmRestore =
+    workspace.runtime.layout.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
+  if ((given.remove || given.restart) && plan.cluster.run === 'local') {
+    const names = given.members ?? [];
+    const steps = given.remove
+      ? await adviseInstead('destroy', names, terminal.path(dir))
+      : [{ text: 'for a rolling restart', command: ['restart', ...names] }];
+    throw usageError('deploy is for servers, and these members run on this machine', steps);
+  }
+  if (!isKubeadmRestore) {
+    workspace.runtime.layout.hostLayout();
+    await requireCa(workspace);
+  }
+  const members = selectMembersByName(plan, given.members ?? []);
+  refuseMixtures(given, members.length === plan.members.length);
+  if (given.recover === true) return deployRecoverCommand(context, given, plan);
+  if (given.remove === true) return remove(context, given, workspace, members);
+  const edits = context.edited === undefined ? [] : await listPendingFields(workspace);
+  // Only a dry run reviews the hosts while DIR's files are still outdated.
+  let outdated: readonly Member[] = [];
+  const options: DeployPlanOptions = {
+    members,
+    release: parseReleaseOptions(given),
+    restart: given.restart === true,
+    restore: given.restore === true,
+    replaceCa: given.replaceCa === true,
+    onlyCertificates: given.certificates === true,
+    dryRun: given.dryRun === true,
+    keepAccess: given.keepAccess === true,
+    auth: authOptions(context, plan, { yes: given.yes }),
+    reviewRevocations: revocationPrompt(context, given),
+    allowsDowngrade: true,
+    followsOlderEtcd: given.allowDowngrade === true,
+    ...createReviews(context, given, edits, () => outdated),
+    onPendingFiles(steps, revoke) {
+      outdated = findOutdatedMembers(workspace, members, steps, revoke);
+      printPendingFiles(context, steps, revoke);
+    },
+    onDeployed(deployment) {
+      if (given.json === true) terminal.json(rolloutJson(deployment));
+    },
+  };
+  if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
+  if (given.dryRun !== true) terminal.holdMessages();
+  if (given.script === undefined) return deployOverSsh(workspace, options);
+  const release = await checkInstallerRelease(workspace, given);
+  return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
+}
+
+/** Refuses a release before DIR's files are written. Its messages are left to the step that writes the installers. */
+async function checkInstallerRelease(workspace: Workspace, given: Options<'deploy'>): Promise<InstallerRelease> {
+  const release = parseInstallerOptions(given);
+  const report = { ...silentReporter, progress: workspace.report.progress };
+  if (given.dryRun !== true && release.etcd !== undefined)
+    await fetchInstallerReleases({ ...workspace, report }, release);
+  return release;
+}
+
+async function deployOverSsh(workspace: Workspace, options: DeployPlanOptions): Promise<CommandResult> {
+  const names = formatNames(await deployPlan(workspace, options));
+  if (options.dryRun === true) return {};
+  const headline = options.onlyCertificates
+    ? `the certificates and the revocation list are up to date on the hosts of ${names}`
+    : `${workspace.plan.cluster.name} is healthy: ${names}`;
+  return { summary: { headline } };
+}
+
+function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
+  const isGiven = (name: keyof Options<'deploy'>): boolean => given[name] !== undefined;
+  const actions = ['remove', 'script', 'restore', 'restart', 'etcd', 'program', 'node', 'replaceCa'] as const;
+  if (isGiven('arch') && !isGiven('script'))
+    throw usageError('--arch needs --script', 'over SSH, each host gets the release for its own processor');
+  if (isGiven('crl') && !isGiven('recover')) throw usageError('--crl needs --recover');
+  if (isGiven('recover') && (!isAll || ([...actions, 'dryRun', 'certificates'] as const).some(isGiven)))
+    throw usageError('--recover changes no member, and takes no members or other actions', [
+      { command: ['deploy', '--recover'] },
+    ]);
+  if (isGiven('certificates') && actions.some(isGiven))
+    throw usageError('--certificates changes nothing else, and takes no other actions', [
+      { command: ['deploy', '--certificates'] },
+    ]);
+  if (isGiven('program') && isGiven('node')) throw usageError('the file of --program has its Node.js', 'omit --node');
+  if (isGiven('replaceCa') && (!isAll || isGiven('remove')))
+    throw usageError('--replace-ca deploys to all members at once', [{ command: ['deploy', '--replace-ca'] }]);
+  if (isGiven('replaceCa') && isGiven('script'))
+    throw usageError(
+      'with --script, pass --replace-ca to the generated scripts instead',
+      'on each host: sh install-NAME.sh --replace-ca',
+    );
+  if (isGiven('remove') && isGiven('dryRun'))
+    throw usageError('--remove has no dry run', 'without --yes it asks first');
+}
+
+/** Uninstalls members from their hosts, for `deploy --remove`. */
+async function remove(
+  context: Context,
+  given: Options<'deploy'>,
+  workspace: Workspace,
+  members: readonly Member[],
+): Promise<CommandResult> {
+  const { terminal } = context;
+  const names = members.map(({ name }) => name).join(', ');
+  terminal.holdMessages();
+  const hasGone = await removeFromHosts(workspace, members, {
+    agree: () =>
+      requireConfirmation(context, given, `Stop ${names}, and remove them from their hosts? This can't be undone.`),
+    agreeToLoseData: async () =>
+      given.yes === true
+        ? given.data === true
+        : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
+  });
+  const { plan, runtime } = workspace;
+  const folders = new Set(members.map(runtime.layout.hostLayout().dataFolder));
+  const notes = [hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`];
+  if (hasHostUpkeep(plan))
+    notes.push(
+      `the hosts' backups of the whole store are still in ${hostUpkeepSettings(plan).backups.folder}, and are not encrypted`,
+    );
+  return { summary: { headline: `removed ${names} from ${pluralize(members.length, 'host')}`, notes } };
+}
+
+const maxFilesShown = 20;
+
+/** Says what a deployment would change before it reaches the hosts: DIR's files, and the users that it removes. */
+function printPendingFiles({ terminal, dir }: Context, steps: readonly ApplyStep[], revoke: readonly string[]): void {
+  if (steps.length > 0) terminal.say(`would make ${formatChangeCount(steps)} in ${terminal.path(dir)}:`);
+  for (const line of formatApplySteps(steps.slice(0, maxFilesShown))) terminal.say(`  ${line}`);
+  if (steps.length > maxFilesShown) terminal.say(`  and ${steps.length - maxFilesShown} more: ${command('plan')}`);
+  if (revoke.length > 0)
+    terminal.say(`would remove ${formatNames(revoke)} from the cluster, and revoke their certificates`);
+}
+
+/** Writes an installer for each host, for `deploy --script`. */
+async function writeScripts(
+  { terminal }: Context,
+  given: Options<'deploy'>,
+  workspace: Workspace,
+  members: readonly Member[],
+  release: InstallerRelease,
+): Promise<CommandResult> {
+  const folder = resolve(String(given.script));
+  const what = `the installers of ${members.map(({ name }) => name).join(', ')} to ${terminal.path(folder)}`;
+  if (given.dryRun === true) return { footer: [`would write ${what}`] };
+  for (const path of await writeInstallers(workspace, members, folder, release)) terminal.resultForScripts(path);
+  suggestRunningInstallers(terminal, members);
+  const pending = workspace.edited === undefined ? [] : await listPendingFields(workspace);
+  if (pending.length > 0) terminal.next(`then, for the edits of ${formatFields(pending)}`, command('apply --yes'));
+  const notes = ['with --dry-run, an installer only prints what it would change'];
+  return { summary: { headline: `wrote ${what}`, notes } };
+}

@@ -1,0 +1,30 @@
+import { join } from 'node:path';
+import { readText } from '#pki';
+import { removeRelocation } from '../../../artifacts/kit-relocation.js';
+import { kitFiles } from '../../../dir/layout.js';
+import { requireIssuedKit } from '../../../operations/users/issued-kit.js';
+import { withPathsIn } from '../../../operations/users/kit-folder.js';
+import { invalidAnswerError } from '../../../operations/users/refusals.js';
+import { rootUserAndRole } from '../../../plan/plan.js';
+import { command } from '../../../util/errors/hints.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { readWorkspace } from './plan-file.js';
+
+/** Runs `quorate env`. It prints no secret: the shell reads a password from the kit's file. */
+export async function envCommand(context: Context, { user: typed }: Options<'env'>): Promise<void> {
+  const { terminal, dir } = context;
+  const name = typed ?? rootUserAndRole;
+  const { user, folder } = await requireIssuedKit(await readWorkspace(context), name);
+  if (user.key === 'elsewhere')
+    throw invalidAnswerError(
+      `only ${name} has the key of this kit`,
+      `to see what they may do: ${command('user show', name)}`,
+    );
+  const settings = removeRelocation(await readText(join(dir, kitFiles(name).environment)), name);
+  // Without comments, and with semicolons, the lines also work if `eval` gets them as one.
+  for (const line of withPathsIn(folder, name, settings).split('\n'))
+    if (!/^(#|$)/.test(line)) terminal.result(`${line};`);
+  if (terminal.stdoutIsTerminal)
+    terminal.next('to set them in this shell', `eval "$(${command('env', ...(typed === undefined ? [] : [typed]))})"`);
+}

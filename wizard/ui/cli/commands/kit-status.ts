@@ -1,0 +1,61 @@
+// `quorate status` and `doctor` on a user's machine, which has a client kit and no plan.
+
+import { homedir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { pathExists, readCertificate, readText } from '#pki';
+import { renewKitLine } from '#templates';
+import { testGrantedAccess } from '../../../access/try-kit.js';
+import { planFile } from '../../../dir/layout.js';
+import { clusterOfSettings } from '../../../operations/portal/kit-name.js';
+import type { KitFolder } from '../../../operations/users/kit-folder.js';
+import { type ExitCode, exitCodes } from '../../../util/errors/errors.js';
+import { formatTimestamp } from '../../../util/format.js';
+import type { Context } from '../command.js';
+import { connectWithKit, printKitChecks } from './kit-checks.js';
+import { findKitsBelow, readKitIfPresent } from './nearby-kits.js';
+import { nearbyPlanHint } from './plan-file.js';
+
+/**
+ * Finds the client kit to test if DIR has no plan. If `--dir` or QUORATE_DIR is set, only that folder is checked.
+ * Otherwise it tries the kit that the shell has loaded, then the working directory, then a nearby kit if there is only
+ * one.
+ */
+export async function findOwnKit(context: Context): Promise<KitFolder | undefined> {
+  const { dir, hasDirOption, environment, terminal } = context;
+  if (await pathExists(join(dir, planFile))) return undefined;
+  if (hasDirOption || environment.QUORATE_DIR) return readKitIfPresent(dir);
+  const loaded = environment.ETCDCTL_CERT ? await readKitIfPresent(dirname(environment.ETCDCTL_CERT)) : undefined;
+  const chosen = loaded ?? (await readKitIfPresent(process.cwd()));
+  if (chosen !== undefined || (await nearbyPlanHint(context)) !== undefined) return chosen;
+  // Search the home folder only for a person: a script whose DIR is missing must not succeed because of a kit there.
+  const kits = await findKitsBelow(terminal.isOnScreen ? [process.cwd(), homedir()] : [process.cwd()]);
+  return kits.length === 1 ? kits[0] : undefined;
+}
+
+async function renewalHint({ folder }: KitFolder): Promise<string> {
+  if (!(await pathExists(join(folder, 'renew.sh')))) return 'ask the administrator for a renewed kit';
+  return renewKitLine('once', process.platform === 'win32' ? 'powershell' : 'sh', folder);
+}
+
+/** Tests a client kit and prints the result. Returns exit code 1 if the kit does not work. */
+export async function kitStatus(context: Context, kit: KitFolder, asJson: boolean): Promise<ExitCode> {
+  const { terminal, signal, now } = context;
+  const { name, folder } = kit;
+  const cluster = clusterOfSettings(await readText(join(folder, `${name}.env`)));
+  const { notAfter } = await readCertificate(kit.certificate);
+  const hasExpired = notAfter <= now();
+  if (!asJson)
+    terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.resultPath(folder)}`);
+  const client = await connectWithKit(context, kit);
+  const { checks } = await testGrantedAccess(client, name, signal).finally(() => client.close());
+  const works = checks.every(({ outcome }) => outcome !== 'failed');
+  if (asJson) terminal.json({ name, cluster, folder, notAfter, trials: checks });
+  else {
+    const validity = `${hasExpired ? 'expired' : 'is valid until'} ${formatTimestamp(notAfter.toISOString())} UTC`;
+    // A certificate that fails may have been revoked, so it is not called valid.
+    if (works || hasExpired) terminal.result(`the certificate ${validity}`);
+    printKitChecks(terminal, checks);
+  }
+  if (hasExpired) terminal.hint(await renewalHint(kit));
+  return works ? exitCodes.done : exitCodes.failed;
+}

@@ -1,0 +1,45 @@
+// `quorate plan --base FILE` reads the two plans and nothing else, so that it runs in a fresh checkout without secrets.
+
+import { join } from 'node:path';
+import { readText } from '#pki';
+import { planFile } from '../../../dir/layout.js';
+import { listChangesBetween } from '../../../operations/apply/between-plans.js';
+import { parsePlanText } from '../../../plan/parse.js';
+import { exitCodes } from '../../../util/errors/errors.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { pluralize } from '../../../util/format.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { printPlanFinding } from '../report.js';
+import type { CommandResult } from '../result.js';
+import { printChangeLines, printChangeWarnings } from './changes.js';
+
+/** @throws {@link WizardError} `usage` if an option needs more than the two plans. */
+export function requireOnlyBase(given: Options<'plan'>): void {
+  const other = (['live', 'offline', 'etcd', 'program', 'node'] as const).find((name) => given[name] !== undefined);
+  if (other !== undefined) throw usageError('--base compares only two plan files', `omit --${other}`);
+}
+
+/** Lists the changes from the plan in `file`, which may be a pipe, to DIR's plan. */
+export async function compareWithBase({ dir, terminal }: Context, file: string): Promise<CommandResult> {
+  const path = join(dir, planFile);
+  const { plan: base } = parsePlanText(await readText(file), file);
+  const { plan, warnings } = parsePlanText(await readText(path), path);
+  const changes = listChangesBetween(base, plan);
+  terminal.holdMessages();
+  for (const warning of warnings) printPlanFinding(terminal, warning);
+  printChangeWarnings(terminal, changes);
+  const result = {
+    json: () => ({ dir, changes }),
+    text: () => printChangeLines(terminal, changes),
+    footer: [...new Set(changes.flatMap(({ hint }) => (hint === undefined ? [] : `hint: ${hint}`)))],
+  };
+  if (changes.length === 0) return { ...result, summary: { headline: 'the plan has no changes from its base' } };
+  const refused = changes.filter(({ outcome }) => outcome === 'refused');
+  const headline =
+    refused.length > 0
+      ? `the plan can't be applied, because of ${refused.map(({ subject }) => subject).join(', ')}`
+      : `the plan has ${pluralize(changes.length, 'change')} from its base`;
+  const exitCode = refused.length > 0 ? exitCodes.failed : exitCodes.pending;
+  return { ...result, summary: { headline, isDone: false }, exitCode };
+}

@@ -1,0 +1,126 @@
+import { verificationsJson } from '../../../access/probes/verification.js';
+import { usersMissingFromPlan } from '../../../access/records/roster.js';
+import { type ApplyStep, computePendingChanges } from '../../../artifacts/apply.js';
+import { artifactTitle } from '../../../artifacts/kinds.js';
+import { listPendingFields } from '../../../dir/plan-store.js';
+import type { Workspace } from '../../../members/workspace.js';
+import { listChanges } from '../../../operations/apply/changes.js';
+import { isAutomatic } from '../../../operations/edits/change.js';
+import { formatFields } from '../../../plan/differences.js';
+import { exitCodes } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { pluralize, quoteIfNeeded } from '../../../util/format.js';
+import type { Options } from '../catalogue/options.js';
+import { parseReleaseOptions } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import type { Style } from '../layout.js';
+import type { CommandResult } from '../result.js';
+import { printResult } from '../result.js';
+import type { Terminal } from '../terminal.js';
+import { describeWrittenFiles, formatApplySteps, startsCluster } from './apply.js';
+import { describeMatch, describeRemarks, printChanges } from './changes.js';
+import { compareWithBase, requireOnlyBase } from './plan-base.js';
+import { readWorkspace, withEditedPlan } from './plan-file.js';
+
+const diffColors: Readonly<Record<string, Style>> = { '+': 'green', '-': 'red', '@': 'dim' };
+const maxDiffLines = 40;
+
+/** Converts a step to its form in the output of `plan --offline --json`. */
+const stepJson = ({ action, artifact, because, diff }: ApplyStep): object => ({
+  action,
+  path: artifact.path,
+  what: artifactTitle(artifact),
+  because,
+  diff,
+});
+
+function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
+  const lines = formatApplySteps(steps);
+  for (const [position, { diff = [] }] of steps.entries()) {
+    terminal.result(lines[position] ?? '');
+    for (const line of diff.slice(0, maxDiffLines))
+      terminal.result(`         ${terminal.paint(diffColors[line[0] ?? ''] ?? 'reset', line)}`);
+    if (diff.length > maxDiffLines) terminal.result(`         … ${pluralize(diff.length - maxDiffLines, 'more line')}`);
+  }
+}
+
+export async function planCommand(session: Context, given: Options<'plan'>): Promise<CommandResult> {
+  if (given.base !== undefined) {
+    requireOnlyBase(given);
+    return compareWithBase(session, given.base);
+  }
+  if (given.live === true && given.offline === true)
+    throw usageError('--live asks the running cluster', 'omit --offline');
+  const context = await withEditedPlan(session);
+  const workspace = await readWorkspace(context, { allWarnings: true });
+  return given.offline === true ? compareFiles(context, workspace) : compareCluster(context, workspace, given);
+}
+
+const applyLine = ({ interactive }: Terminal, isLive: boolean): string =>
+  interactive ? command('apply') : command(isLive ? 'apply --live --yes' : 'apply --yes');
+
+async function compareCluster(context: Context, workspace: Workspace, given: Options<'plan'>): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  const { plan } = workspace;
+  const options = {
+    depth: 'full',
+    release: parseReleaseOptions(given),
+    starts: startsCluster(terminal, given),
+    listsConnections: given.restart !== false,
+  } as const;
+  const planned = await listChanges(workspace, options);
+  const { changes, unknown, steps, unverified = [], isIdle } = planned;
+  const output = {
+    json: () => ({
+      dir,
+      changes,
+      unknown: unknown.map(({ message }) => message),
+      verifications: verificationsJson(unverified),
+    }),
+    text() {
+      printChanges(terminal, plan, planned);
+      // For a cluster that does not run, the files are all that changes.
+      if (terminal.verbose || (isIdle && !terminal.isBrief)) showSteps(terminal, steps);
+    },
+  };
+  const remarks = describeRemarks(terminal, changes);
+  if (unknown[0] !== undefined) {
+    await printResult(terminal, given, { ...output, footer: remarks });
+    throw unknown[0];
+  }
+  if (changes.some(({ outcome }) => outcome === 'refused'))
+    return { ...output, footer: remarks, exitCode: exitCodes.failed };
+  // Stopped hosts get the plan only from an apply that starts their members.
+  const isLive = given.live === true || (isIdle === true && (await workspace.runtime.driver.manager(dir)) === 'ssh');
+  const next = changes.some(isAutomatic) ? [`${applyLine(terminal, isLive)} makes the changes`] : [];
+  if (changes.length > 0) return { ...output, footer: [...remarks, ...next], exitCode: exitCodes.pending };
+  if (!isIdle) return { ...output, summary: { ...describeMatch(plan, unverified), verifications: unverified } };
+  const notes = [`${plan.cluster.name} is new or stopped, so only its files were compared`];
+  return { ...output, summary: { headline: describeWrittenFiles(context, []), notes } };
+}
+
+/** Runs `plan --offline`. */
+async function compareFiles(context: Context, workspace: Workspace): Promise<CommandResult> {
+  const { terminal, dir, now } = context;
+  const { steps, kept } = await computePendingChanges(workspace.plan, dir, now(), { dropsRoots: true });
+  const revocations = await usersMissingFromPlan(workspace);
+  const edits = await listPendingFields(workspace);
+  const count = steps.length + revocations.length;
+  const files = count === 0 ? describeWrittenFiles(context, []) : `${pluralize(count, 'change')}, ${kept} up to date`;
+  const isPending = count + edits.length > 0;
+  return {
+    json: () => ({ dir, steps: steps.map(stepJson), kept, revocations, edits }),
+    text() {
+      showSteps(terminal, steps);
+      for (const name of revocations)
+        terminal.result(`revoke   all certificates of ${quoteIfNeeded(name)}, permanently (not in the plan)`);
+    },
+    footer: [
+      ...(edits.length === 0 ? [] : [`the plan has edits of ${formatFields(edits)}`]),
+      isPending ? `${files}; ${command('apply')} makes the changes` : files,
+      ...(terminal.isOnScreen ? ['the plan is valid'] : []),
+    ],
+    exitCode: isPending ? exitCodes.pending : exitCodes.done,
+  };
+}

@@ -1,0 +1,25 @@
+import { noEdit } from '../../../../dir/plan-draft.js';
+import { reopenWorkspace } from '../../../../members/workspace.js';
+import type { Plan } from '../../../../plan/plan.js';
+import { addPortal, portalEdit } from '../../../../portal/placement.js';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { runGuarded } from '../../guard.js';
+
+/**
+ * Writes the portal's files, and returns the plan. Adding the portal or changing its host edits the plan, so an
+ * outdated copy of DIR is refused. A portal that only starts again skips that check, because it has to start unattended,
+ * and while the hosts are down.
+ */
+export async function addPortalGuarded(context: Context, given: Options<'portal'>): Promise<Plan> {
+  const placement = { host: given.host };
+  if ((await portalEdit(await reopenWorkspace(context), placement)) === noEdit) return addPortal(context, placement);
+  const add = async (): Promise<ExitCode> => {
+    await addPortal(context, placement);
+    return exitCodes.done;
+  };
+  // With `hosts`, the guard uploads nothing afterwards.
+  await runGuarded({ name: 'portal', changesDir: true, hosts: () => 'check' }, context, given, add);
+  return (await reopenWorkspace(context)).plan;
+}

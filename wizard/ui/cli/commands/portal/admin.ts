@@ -1,0 +1,30 @@
+import { currentUsername } from '#pki';
+import { adminLinkMinutes, createAdminLink } from '../../../../access/records/admin-links.js';
+import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../../access/records/synchronize.js';
+import { portalUrl } from '../../../../plan/plan.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import { readPlan } from '../plan-file.js';
+
+export async function portalAdminCommand(context: Context): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  const plan = await readPlan(context);
+  if (plan.portal === undefined || !(await hasPortal(plan, dir)))
+    throw usageError('the cluster has no portal yet', `${command('portal')} starts one`);
+  await synchronizeHistory(plan, dir);
+  const token = await withPortalRecords(plan, dir, (_records, store) =>
+    createAdminLink(store, currentUsername(), context.now()),
+  );
+  const link = `${portalUrl(plan.portal)}/people/link#${token}`;
+  return {
+    json: () => ({ link }),
+    text() {
+      terminal.result(link);
+      terminal.say(
+        `the link works once, within ${adminLinkMinutes} minutes; anyone who has it can approve requests, so do not send it`,
+      );
+    },
+  };
+}

@@ -1,0 +1,91 @@
+// Determines which users `quorate invite` invites, and with which roles.
+
+import { pathExists } from '#pki';
+import { synchronizePortal } from '../../../../access/records/synchronize.js';
+import { reopenWorkspace } from '../../../../members/workspace.js';
+import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.js';
+import type { Invitee } from '../../../../operations/users/invitees.js';
+import { type Plan, usersOf } from '../../../../plan/plan.js';
+import { userNameRule } from '../../../../plan/rules.js';
+import { WizardError } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { quoteValue } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import { portalCommands } from '../../catalogue/portal.js';
+import type { Context } from '../../command.js';
+import { type Answers, backAnswer, textAnswer } from '../../prompts/question.js';
+import { findMisreadArgument } from '../../suggestions/command-words.js';
+import { requirePlanFile } from '../plan-file.js';
+import { parsePrefixOptions } from '../role/permissions.js';
+import { noEndDate, parseUntilOption } from '../until.js';
+import { readUserList } from './user-list.js';
+
+async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<boolean> {
+  if (usersOf(plan).some((user) => user.name === name)) return true;
+  return ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name);
+}
+
+/** Prompts for the new user's name and access, and returns them as options of `invite`. */
+async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'invite'>): Promise<Options<'invite'>> {
+  const { askForCommands } = await import('../../prompts/dialogue.js');
+  const { withForm } = await import('../../prompts/form.js');
+  const { invitationDialogue, invitationOptions } = await import('../../prompts/user-dialogues.js');
+  const { name, until, ...others } = given;
+  const dialogue = invitationDialogue(plan);
+  const typed = [...(given.for === undefined ? [] : ['--for', given.for]), ...(given.approve ? ['--approve'] : [])];
+  const wordsOf = (answers: Answers): readonly string[] => [...dialogue.command(answers), ...typed];
+  const answers = { ...(name !== undefined && { name }), ...(until !== undefined && { userUntil: until }) };
+  const hasValidName = name !== undefined && userNameRule(name) === undefined;
+  const commands = await withForm(terminal, (form) =>
+    askForCommands({ ...dialogue, command: wordsOf }, { terminal, form, answers, first: hasValidName ? 1 : 0 }),
+  );
+  if (commands === backAnswer) throw new WizardError('cancelled', 'cancelled: no one was invited');
+  return { ...others, name: textAnswer(answers, 'name'), ...invitationOptions(plan, answers) };
+}
+
+/**
+ * Prompts for the missing access if the options invite a new user without any. Also rejects a name that looks like a
+ * subcommand, as in `invite list`.
+ */
+async function completeOptions(
+  context: Context,
+  given: Options<'invite'>,
+  mayAsk: boolean,
+): Promise<Options<'invite'>> {
+  const { name, from, role, read, write, readwrite } = given;
+  if ((from ?? role ?? read ?? write ?? readwrite) !== undefined) return given;
+  const isSubcommand =
+    name !== undefined && findMisreadArgument({ ...portalCommands.invite, name: 'invite' }, [name]) !== undefined;
+  if (!mayAsk && !isSubcommand) return given;
+  await requirePlanFile(context);
+  const { plan } = await reopenWorkspace(context);
+  if (name !== undefined && (await isUser(context, plan, name))) return given;
+  if (!isSubcommand) return askForOptions(context, plan, given);
+  throw usageError(`invite has no subcommand "${name}"`, [
+    { text: 'to list users and their open invitations', command: ['user', 'list'] },
+    { text: 'to withdraw one', command: ['invite', 'NAME', '--withdraw'] },
+  ]);
+}
+
+/** Returns the users to invite, from the options, the prompts or a CSV file. Changes nothing. */
+export async function chooseInvitees(
+  context: Context,
+  typed: Options<'invite'>,
+  mayAsk: boolean,
+): Promise<readonly Invitee[]> {
+  const given = await completeOptions(context, typed, mayAsk);
+  const { name = '', from, role: roles = [] } = given;
+  const until = parseUntilOption(given, context);
+  const permissions = parsePrefixOptions(context, given);
+  if ((from === undefined) === (given.name === undefined))
+    throw usageError(
+      'name one user, or a file with several',
+      `the name comes before the options: ${command('invite NAME --role ROLE')}, or ${command('invite --from people.csv')}`,
+    );
+  if (/\.csv$/i.test(name) && (await pathExists(name)))
+    throw usageError(`${quoteValue(name)} is a file, not a user`, command('invite --from', name));
+  if (from !== undefined) return readUserList(context, given, from);
+  await requirePlanFile(context);
+  return [{ name, roles, until, permissions, isPermanent: given.until === noEndDate }];
+}

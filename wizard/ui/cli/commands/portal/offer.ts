@@ -1,0 +1,44 @@
+// Offers to set up and start a portal, for commands that need one.
+
+import { isPortalRunning } from '../../../../access/records/synchronize.js';
+import { probePort } from '../../../../members/runtime/ports.js';
+import { runtimeFor } from '../../../../members/runtime/runtimes.js';
+import { resolveHost } from '../../../../members/runtime/ssh/survey.js';
+import { isOwnHost } from '../../../../members/runtime/ssh/this-machine.js';
+import { openWorkspace } from '../../../../members/workspace.js';
+import { startPortal } from '../../../../operations/portal/start.js';
+import type { Plan, PortalSettings } from '../../../../plan/plan.js';
+import { portalUrl } from '../../../../plan/plan.js';
+import { canRunPortal } from '../../../../plan/portal-check.js';
+import { defaultPortal } from '../../../../plan/values.js';
+import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../../portal/placement.js';
+import type { Context } from '../../command.js';
+
+const portsTried = 20;
+
+/**
+ * Chooses where a cluster's first portal runs: on a member's host if possible, which gives an empty result, or else on
+ * a free port of this machine.
+ */
+export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPlacement> {
+  if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dir))) return {};
+  const host = runtimeFor(plan).layout.sharesAddresses ? undefined : ownPortalHost(plan);
+  for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
+    if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
+  return { host };
+}
+
+/** Offers to start the portal, unless it is running or belongs on a machine that Quorate does not manage. */
+export async function offerToStartPortal(context: Context, plan: Plan, portal: PortalSettings): Promise<void> {
+  const { member, host } = portal;
+  if (await isPortalRunning(plan, context)) return;
+  if (
+    !(member === undefined
+      ? (await resolveHost(host)).some(isOwnHost)
+      : (await runtimeFor(plan).driver.manager(context.dir)) === 'ssh')
+  )
+    return;
+  const action = member === undefined ? 'Start it on this machine' : `Install it on ${member}`;
+  if (await context.confirm(`Invitations need the portal, a web page at ${portalUrl(portal)}. ${action}?`))
+    await startPortal(openWorkspace(context, plan), portal);
+}

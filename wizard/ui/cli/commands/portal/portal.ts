@@ -1,0 +1,62 @@
+import { join } from 'node:path';
+import { journalFolderIn } from '../../../../access/records/journal.js';
+import { portalFolder } from '../../../../dir/layout.js';
+import { portalPlacementAdvice } from '../../../../operations/portal/placement.js';
+import type { Plan } from '../../../../plan/plan.js';
+import { Portal } from '../../../../portal/server/portal.js';
+import { servePortal } from '../../../../portal/server/server.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { abortOnSignals, untilAborted } from '../end-signal.js';
+
+/** Runs `quorate portal`, which serves until it receives a signal unless `--detach` or `--prepare` is given. */
+export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
+  const { terminal, now } = context;
+  if (given.detach === true) return detach(context, given);
+  const prepared = given.prepare === true || given.folder === undefined ? await prepare(context, given) : undefined;
+  const ownFolder = join(context.dir, portalFolder(prepared?.plan.portal?.member));
+  if (given.prepare === true) return terminal.result(ownFolder);
+  const folder = resolveOptionalPath(given.folder) ?? ownFolder;
+  const { signal } = abortOnSignals('SIGTERM', 'SIGINT');
+  // A line of JSON for each event, for the journal.
+  const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
+    terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
+  // systemd sets STATE_DIRECTORY for a unit with StateDirectory=.
+  const journalFolder =
+    given.folder === undefined
+      ? journalFolderIn(context.dir)
+      : context.environment.STATE_DIRECTORY?.split(':')[0] || undefined;
+  const opened = await Portal.open({ folder, journalFolder, now, log });
+  const stop = await servePortal(opened);
+  const { url } = opened.files.contact;
+  if (prepared?.isMisplaced) terminal.say(`listening on this machine; ${url} works only if it is forwarded here`);
+  else terminal.say(`${url} is open; to invite a user: ${command('invite NAME --role ROLE')}`);
+  await untilAborted(signal);
+  stop();
+  await opened.close();
+}
+
+/** Creates the portal's files. */
+async function prepare(context: Context, given: Options<'portal'>): Promise<{ plan: Plan; isMisplaced: boolean }> {
+  const { requirePlanFile } = await import('../plan-file.js');
+  await requirePlanFile(context);
+  const { addPortalGuarded } = await import('./add.js');
+  const plan = await addPortalGuarded(context, given);
+  const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
+  if (advice !== undefined) context.terminal.warn(advice);
+  return { plan, isMisplaced: advice !== undefined };
+}
+
+async function detach(context: Context, given: Options<'portal'>): Promise<void> {
+  if (given.prepare === true || given.folder !== undefined)
+    throw usageError('--detach excludes --prepare and --folder');
+  const { plan } = await prepare(context, given);
+  if (plan.portal === undefined || plan.portal.member !== undefined)
+    throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
+  const { openWorkspace } = await import('../../../../members/workspace.js');
+  const { startPortal } = await import('../../../../operations/portal/start.js');
+  await startPortal(openWorkspace(context, plan), plan.portal);
+  context.terminal.next('to stop it, and any members on this machine', command('down'));
+}

@@ -1,0 +1,72 @@
+import { basename, resolve } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { buildReleaseArchive, switchReleaseCommand, writeReleaseFile } from '../../../members/packaging/archive.js';
+import type { Platform } from '../../../members/packaging/contents.js';
+import { buildDebianPackage } from '../../../members/packaging/debian.js';
+import { buildContainerImage, chooseImagePlatform } from '../../../members/packaging/image.js';
+import { withTokenSupport } from '../../../members/packaging/own-platform.js';
+import { choosePlatform, parseArchitecture } from '../../../members/packaging/platform.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { formatMegabytes } from '../../../util/format.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
+
+/** An output format, identified by the file name extension. */
+interface Form {
+  readonly ending: string;
+  make(platform: Platform): Promise<Uint8Array>;
+  /** Returns the commands that root runs on a host to install the file. */
+  install(file: string, version: string): readonly string[];
+}
+
+const forms: readonly Form[] = [
+  {
+    ending: '.tar.gz',
+    make: buildReleaseArchive,
+    install: (file, version) => [`tar -xzf ${file} -C /`, switchReleaseCommand(version)],
+  },
+  { ending: '.deb', make: buildDebianPackage, install: (file) => [`dpkg -i ${file}`] },
+  {
+    ending: '.image.tar',
+    make: (platform) => buildContainerImage(platform),
+    install: (file) => [`ctr --namespace k8s.io images import ${file}    # or: podman load --input ${file}`],
+  },
+];
+
+function formOf(file: string): Form {
+  const found = forms.find(({ ending }) => file.endsWith(ending));
+  if (found !== undefined) return found;
+  const hint = 'use .tar.gz for any Linux host, .deb for Debian and Ubuntu, .image.tar for a container image';
+  throw usageError(`can't determine the output format from the name ${basename(file)}`, hint);
+}
+
+/** Runs `quorate program`. */
+export async function packReleaseCommand(
+  { terminal, signal }: Context,
+  { file, arch, node: wanted }: Options<'program'>,
+): Promise<CommandResult> {
+  const path = resolve(file);
+  const { ending, make, install } = formOf(path);
+  const choose = ending === '.image.tar' ? chooseImagePlatform : choosePlatform;
+  const chosen = await choose({
+    architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
+    node: wanted,
+    signal,
+    progress: terminal.progress,
+    warn: (text) => terminal.warnOnce(text),
+  });
+  const platform = wanted === undefined ? withTokenSupport(chosen) : chosen;
+  const written = await writeReleaseFile(path, platform, make);
+  const node = platform.nodeVersion;
+  return {
+    json: () => ({ file: path, node, ...written }),
+    text() {
+      const { version, architecture, size } = written;
+      terminal.result(terminal.resultPath(path));
+      terminal.say(`Quorate ${version} with Node.js ${node} for ${architecture}, ${formatMegabytes(size)}`);
+      terminal.say('to install it on a host, as root:');
+      for (const line of install(quoteShellIfNeeded(basename(path)), version)) terminal.say(`  ${line}`);
+    },
+  };
+}

@@ -1,0 +1,110 @@
+import { resolve } from 'node:path';
+import { ensureFolder } from '#pki';
+import { updateBundles } from '../../../artifacts/bundles.js';
+import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../../dir/dir-copy.js';
+import { protectFromGit } from '../../../dir/gitignore.js';
+import { withLock } from '../../../dir/lock.js';
+import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.js';
+import { runtimeFor } from '../../../members/runtime/runtimes.js';
+import { readLastDirCopy } from '../../../operations/sharing/contents.js';
+import { isSupersededBy } from '../../../operations/sharing/copy-lineage.js';
+import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../../operations/sharing/install.js';
+import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../../operations/sharing/pull.js';
+import { sshArgumentSchema } from '../../../plan/operation-schema.js';
+import { isFilesOnly, standalonePlan } from '../../../plan/plan.js';
+import { usageError } from '../../../util/errors/usage.js';
+import { escapeInvisible, pluralize } from '../../../util/format.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import type { CommandResult } from '../result.js';
+import { findPlan, readPlan } from './plan-file.js';
+
+/**
+ * Returns the fingerprints of the keys that may sign a copy of DIR. These come from `--fingerprint`, or else from the
+ * key file's comments. DIR's own signing key counts only if neither names one, because it may be the replaced key that
+ * a former administrator still has. Fails if there are none.
+ */
+async function trustedFingerprints(
+  dir: string,
+  typed: string | undefined,
+  comments: string,
+): Promise<readonly string[]> {
+  const named = (typed ?? comments).match(fingerprintPattern);
+  if (named !== null) return named;
+  const own = typed === undefined ? await signingKeyFingerprint(dir) : undefined;
+  if (own !== undefined) return [own];
+  throw usageError(
+    typed === undefined
+      ? 'without a fingerprint, a forged copy would not be noticed'
+      : '--fingerprint must be "SHA256:" followed by 43 characters',
+    'quorate status shows it to an administrator who has DIR; give it with --fingerprint, or in a comment of your key file',
+  );
+}
+
+async function installAndReport(context: Context, copies: LatestDirCopies, identity: AgeIdentity): Promise<PullResult> {
+  const { terminal, dir, signal } = context;
+  await ensureFolder(dir);
+  return withLock(dir, { command: 'pull', signal }, async () => {
+    const result = await installDirCopy(context, copies, identity);
+    const { isChanged, hasCopy, former, keptRevocations } = result;
+    const plan = await readPlan(context);
+    await fixModesAndKitPaths(context, plan);
+    await protectFromGit(dir, plan);
+    if (hasCopy)
+      terminal.say(`${dir} ${isChanged ? 'now has' : 'already has'} ${describeDirCopy(copies[0].header)}; verified`);
+    if (former !== undefined) terminal.say(`its former files are in ${former}`);
+    if (keptRevocations.length > 0) {
+      await updateBundles(plan, dir);
+      terminal.warn(`kept ${pluralize(keptRevocations.length, 'revocation')} that only one of the copies had`);
+      terminal.hint(`to install and share the new revocation list: ${runtimeFor(plan).texts.deliver(dir)}`);
+    }
+    return result;
+  });
+}
+
+/**
+ * Pulls DIR from the hosts only if they have a newer copy, so that edits in an up-to-date DIR are kept.
+ * @returns Whether a newer copy was pulled.
+ */
+export async function pullIfOutdated(context: Context, keyFile: string): Promise<boolean> {
+  const identity = await readIdentity(resolve(keyFile));
+  const fingerprints = await trustedFingerprints(context.dir, undefined, identity.comments);
+  const plan = await readPlan(context);
+  if (isFilesOnly(plan)) return false;
+  const copies = await fetchLatestDirCopies(context, plan, plan.members, fingerprints);
+  const last = await readLastDirCopy(context.dir);
+  const isNewer = ({ header }: LatestDirCopies[number]): boolean =>
+    header.cluster === plan.cluster.name && (last === undefined || isSupersededBy(last, header));
+  if (!copies.some(isNewer)) return false;
+  await installAndReport(context, copies, identity);
+  return true;
+}
+
+export async function pullCommand(
+  context: Context,
+  { identity: keyFile, fingerprint, from, host }: Options<'pull'>,
+): Promise<CommandResult> {
+  const { dir } = context;
+  if (keyFile === undefined) throw usageError('which key?', 'add --identity FILE, with your age key');
+  if (from !== undefined && host !== undefined) throw usageError('--from and --host exclude each other');
+  if (host !== undefined && !sshArgumentSchema.safeParse(host).success)
+    throw usageError(`--host ${escapeInvisible(host)} is not a host for ssh`);
+  const identity = await readIdentity(resolve(keyFile));
+  const fingerprints = await trustedFingerprints(dir, fingerprint, identity.comments);
+  const plan = from === undefined ? await findPlan(context) : undefined;
+  if (host === undefined && plan !== undefined && isFilesOnly(plan))
+    throw usageError('with cluster.filesOnly, the hosts have no current copy', 'add --from with the backups');
+  const hosts = host === undefined ? plan?.members : [{ name: host, host }];
+  if (from === undefined && hosts === undefined)
+    throw usageError(
+      `${dir} has no plan that names hosts`,
+      "add --host with a member's host, or --from with the backups",
+    );
+  const copies =
+    from === undefined
+      ? await fetchLatestDirCopies(context, plan ?? standalonePlan, hosts ?? [], fingerprints)
+      : await findLatestDirCopies(context, resolve(from), fingerprints);
+  const result = await installAndReport(context, copies, identity);
+  const { cluster, sequence, by, at } = copies[0].header;
+  return { json: () => ({ cluster, sequence, by, at, ...result }) };
+}

@@ -1,0 +1,28 @@
+// The edits of the plan that only a restore puts into effect.
+
+import { withUsableEdits } from '../../../../dir/plan-store.js';
+import { wantedEtcdVersion } from '../../../../operations/apply/member-phase/running-version.js';
+import type { Plan } from '../../../../plan/plan.js';
+import type { Context } from '../../command.js';
+import { readPlan } from '../plan-file.js';
+
+const isOldestEtcd = (plan: Plan): boolean => wantedEtcdVersion(plan)?.startsWith('3.4.') === true;
+
+/**
+ * Only a restore can give a cluster with data another engine or run mode, or take it back to etcd 3.4. With such an
+ * edit it builds a new cluster, and so applies the pending `cluster` and `members`. Otherwise all edits stay pending.
+ */
+export async function withNewIdentity(context: Context): Promise<Context> {
+  const applied = await readPlan(context);
+  const moving = await withUsableEdits(context, [['cluster'], ['members']]);
+  const plan = await readPlan(moving);
+  const changed = [
+    ...(['engine', 'run', 'instance'] as const).filter((field) => plan.cluster[field] !== applied.cluster[field]),
+    ...(isOldestEtcd(plan) && !isOldestEtcd(applied) ? ['version'] : []),
+  ];
+  if (changed.length === 0) return context;
+  context.terminal.say(
+    `the restore applies the plan's cluster and members, because of its new ${changed.join(' and ')}`,
+  );
+  return moving;
+}

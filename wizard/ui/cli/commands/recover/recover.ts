@@ -1,0 +1,200 @@
+import { ClusterError } from '#cluster';
+import { findLostInvitations } from '../../../../access/records/administration.js';
+import { synchronizePortal } from '../../../../access/records/synchronize.js';
+import { waitOptions } from '../../../../dir/session.js';
+import { verifyWrites } from '../../../../members/client/verify-writes.js';
+import { describeLowDisk, lowDiskBytes } from '../../../../members/runtime/host-disks.js';
+import { runtimeFor } from '../../../../members/runtime/runtimes.js';
+import type { Workspace } from '../../../../members/workspace.js';
+import { openWorkspace } from '../../../../members/workspace.js';
+import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.js';
+import { printPendingHostChanges, uploadCertificates } from '../../../../operations/deliver-certificates.js';
+import { resumePortal } from '../../../../operations/portal/start.js';
+import { chooseBackup, removeBackupCopies } from '../../../../operations/recovery/backup.js';
+import {
+  type PlannedRecovery,
+  type RecoveryRequest,
+  recoverCluster,
+  replacesData,
+} from '../../../../operations/recovery/recover.js';
+import { findOrigin } from '../../../../operations/recovery/snapshot-origin.js';
+import { restoreByHandSteps } from '../../../../operations/recovery/unmanaged.js';
+import type { RestoreResult } from '../../../../operations/restore/restore.js';
+import { clientUrl, type Plan } from '../../../../plan/plan.js';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { formatNames } from '../../../../util/format.js';
+import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { type CommandResult, printSummary, type Summary } from '../../result.js';
+import { requireConfirmation } from '../confirm.js';
+import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
+import { refuseOnHost } from '../on-host.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
+import { printRecovery, sayRestoredState, warnOfOrigin, warnOfStaleTokens } from '../recovery-review.js';
+import { withNewIdentity } from './new-identity.js';
+import { readReplacements } from './replacements.js';
+import { parseRestoreChoices, readIdentityOption } from './restore-options.js';
+
+/** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
+export async function recoverCommand(session: Context, given: Options<'recover'>): Promise<CommandResult> {
+  const { terminal, dir } = session;
+  await refuseOnHost(session);
+  const context = given.backup === undefined ? session : await withNewIdentity(session);
+  const plan = await readPlan(context);
+  if (
+    (given.backup ?? given.replace ?? given.drop) !== undefined &&
+    (await runtimeFor(plan).driver.manager(dir)) === 'user'
+  )
+    throw usageError(
+      'Quorate has not started these members, so it can only repair a full store',
+      restoreByHandSteps({ plan }),
+    );
+  const repairs = await recoverWithReview(context, given, plan, {
+    replacements: await readReplacements(context, plan, given),
+    restores: given.backup !== undefined,
+    async findBackup() {
+      const workspace = openWorkspace(context, plan);
+      const backup = await chooseBackup(
+        workspace,
+        given.backup,
+        await readIdentityOption(given),
+        given.skipHashCheck === true,
+      );
+      const found = await findOrigin(workspace, backup.snapshot, backup.path);
+      warnOfOrigin(terminal, found, parseRestoreChoices(given));
+      return { ...backup, file: backup.snapshot, origin: found.origin };
+    },
+    onRestored: (result) => sayRestoredState(terminal, result),
+    async review(recovery) {
+      terminal.releaseMessages();
+      printRecovery(terminal, recovery);
+      if (given.dryRun !== true)
+        await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
+    },
+    describe: (state) => ({ headline: state }),
+  }).finally(() => removeBackupCopies(dir));
+  const { skipHashCheck, keepsUsers, bump } = parseRestoreChoices(given);
+  if ((skipHashCheck || keepsUsers || bump !== undefined) && !repairs.some(replacesData))
+    terminal.warn('the options for a restore have no effect, because no data is restored');
+  return {
+    json: () => ({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true }),
+    exitCode: given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done,
+  };
+}
+
+interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'> {
+  /** Shows a repair, and asks for confirmation. Reject to abort. */
+  review(recovery: PlannedRecovery): Promise<void>;
+  /**
+   * Builds the command's summary.
+   * @param state - A sentence about the cluster's health after the recovery.
+   */
+  describe(state: string): Summary;
+}
+
+/** Runs each repair once it has been reviewed, and then verifies the cluster. Returns the repairs. */
+export async function recoverWithReview(
+  context: Context,
+  given: Options<'recover'>,
+  before: Plan,
+  { review, describe, ...request }: ReviewedRecovery,
+): Promise<readonly PlannedRecovery[]> {
+  const { terminal, dir } = context;
+  const dryRun = given.dryRun === true;
+  let restored: RestoreResult | undefined;
+  const repair = (plan: Plan, asked: typeof request) =>
+    recoverCluster(openWorkspace(context, plan), {
+      ...asked,
+      onRestored(result) {
+        restored = result;
+        asked.onRestored(result);
+      },
+      onlyNamed: false,
+      dryRun,
+      release: parseReleaseOptions(given),
+      choices: parseRestoreChoices(given),
+      async review(recovery) {
+        await review(recovery);
+        if (!dryRun) terminal.holdMessages();
+      },
+    });
+  const repairs = [...(await repair(before, request))];
+  if (dryRun && repairs.length > 0) return repairs;
+  const workspace = await readWorkspace(context);
+  const { plan } = workspace;
+  const verify = (): Promise<void> => verifyWrites(plan, { dir, ...waitOptions(context) });
+  if (!dryRun)
+    await verify().catch(async (error: unknown) => {
+      if (!isStoreFull(error) || repairs.some(({ problem }) => problem === 'full')) explainQuota(error);
+      // A full store raises its alarm only at the next write, which was the verification. It can be repaired now.
+      repairs.push(...(await repair(plan, { ...request, replacements: new Map(), restores: false })));
+      await verify().catch(explainQuota);
+    });
+  if (!dryRun && (await runtimeFor(plan).driver.manager(dir)) !== 'user') {
+    // Confirming a repair also covers the following steps, so don't ask again.
+    const agreed = repairs.length === 0 ? workspace : { ...workspace, confirm: async () => true };
+    if (repairs.length > 0) await resumePortal(workspace);
+    await reconcileUsersAndReport(agreed);
+    await (repairs.length > 0 ? uploadCertificates(agreed) : printPendingHostChanges(workspace));
+  }
+  await warnOfLowDisks(workspace);
+  if (restored !== undefined) {
+    warnOfStaleTokens(terminal, restored);
+    await suggestNewInvitations(context, plan);
+  }
+  const state = repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes';
+  terminal.holdMessages();
+  await printAddressChanges(context, before, plan);
+  printSummary(terminal, describe(`${plan.cluster.name} ${state}`));
+  return repairs;
+}
+
+/**
+ * Suggests reissuing lost invitations. They are kept in the store, so a restore loses those newer than its snapshot.
+ */
+async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
+  if (plan.portal === undefined) return;
+  const names = findLostInvitations(await synchronizePortal(plan, dir, now()), now());
+  const [first, ...others] = names;
+  if (first === undefined) return;
+  const what = `the invitation of ${formatNames(names)} no longer works; for a new one`;
+  terminal.next(what, command('invite', others.length === 0 ? first : 'NAME'));
+}
+
+/**
+ * Warns of hosts with little disk space. After crashing on a full disk, etcd frees its spare log file and serves again
+ * for a while, so the cluster can look healthy.
+ */
+async function warnOfLowDisks(workspace: Workspace): Promise<void> {
+  const disks = await workspace.runtime.driver.openHostDisks?.(workspace);
+  for (const [member, free] of (await disks?.freeBytes()) ?? [])
+    if (typeof free === 'number' && free < lowDiskBytes) workspace.report.warn(`${member}: ${describeLowDisk(free)}`);
+}
+
+async function printAddressChanges(context: Context, before: Plan, plan: Plan): Promise<void> {
+  const added = plan.members.filter((member) => !before.members.map(clientUrl).includes(clientUrl(member)));
+  if (added.length === 0 && plan.members.length === before.members.length) return;
+  await printNewEndpoints(context, plan);
+  await warnOfTimerObstacles(
+    context,
+    plan,
+    added.map(({ name }) => name),
+  );
+  const portalHost = ({ members, portal }: Plan): string | undefined =>
+    members.find(({ name }) => name === portal?.member)?.host;
+  if (portalHost(plan) !== portalHost(before))
+    context.terminal.warn(
+      `the portal has moved to ${portalHost(plan)}: check portal.host in the plan, then run ${command('deploy')}`,
+    );
+}
+
+const isStoreFull = (error: unknown): boolean => error instanceof ClusterError && error.code === 'no-space';
+
+function explainQuota(error: unknown): never {
+  if (!isStoreFull(error)) throw error;
+  throw new WizardError('unhealthy', 'the current values alone fill the quota of the store', {
+    hint: `delete keys, or raise cluster.settings.quota-backend-bytes in the plan and run ${command('apply')}; then run ${command('recover')} again`,
+  });
+}

@@ -1,0 +1,76 @@
+import { minorOf } from '../../../members/engine/etcd-upgrades.js';
+import { describePreparations } from '../../../members/rollout/describe.js';
+import type { MinorChange } from '../../../members/runtime/driver.js';
+import type { Workspace } from '../../../members/workspace.js';
+import { confirmRejectionsBeforeRestart } from '../../../operations/credentials/connections.js';
+import { selectMembersByName } from '../../../operations/deploy/deploy.js';
+import { orderForRestart, restartInTurn } from '../../../operations/members/restart.js';
+import type { Member } from '../../../plan/plan.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { formatNames } from '../../../util/format.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { confirm, confirmChange } from '../prompts/ask.js';
+import { type CommandResult, printSummary } from '../result.js';
+import { refuseOnHost } from './on-host.js';
+import { readWorkspace } from './plan-file.js';
+
+export async function restartCommand(context: Context, given: Options<'restart'>): Promise<CommandResult> {
+  const { dir } = context;
+  await refuseOnHost(context);
+  const workspace = await readWorkspace(context);
+  const members = selectMembersByName(workspace.plan, given.members ?? []);
+  await confirmRejectionsBeforeRestart(workspace);
+  const manager = await workspace.runtime.driver.manager(dir);
+  if (manager !== 'local' && manager !== 'ssh')
+    return { exitCode: await printManualSteps(context, given, workspace, members) };
+  const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, given, change));
+  const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
+  return {
+    json: () => ({ restarted, left: [] }),
+    summary: { headline: `restarted ${formatNames(restarted)}; ${state}` },
+  };
+}
+
+/**
+ * Asks before a change of etcd's minor version. An older etcd in PATH may be an accident, so the question about a
+ * downgrade defaults to no, and a script needs `--yes` for one that converts the data.
+ */
+async function reviewMinorChange({ terminal }: Context, given: Options<'restart'>, change: MinorChange): Promise<void> {
+  const { from, to, convertsData } = change;
+  terminal.say(`this restart changes etcd from ${from} to the installed ${to}. First: ${describePreparations(change)}`);
+  if (given.yes === true) return;
+  if (terminal.interactive) {
+    const isDowngrade = Number(minorOf(to)) < Number(minorOf(from));
+    if (await (isDowngrade ? confirmChange : confirm)('Continue?')) return;
+    throw new WizardError('cancelled', 'no member was restarted');
+  }
+  if (!convertsData) return;
+  throw new WizardError('member-failed', `the installed etcd ${to} is older than the members' ${from}`, {
+    hint: `install etcd ${from} in its place; or, to go back with all data: ${command('restart --yes')}`,
+  });
+}
+
+async function printManualSteps(
+  { terminal }: Context,
+  given: Options<'restart'>,
+  workspace: Workspace,
+  members: readonly Member[],
+): Promise<ExitCode> {
+  const { plan, runtime } = workspace;
+  terminal.holdMessages();
+  const ordered = await orderForRestart(workspace, members);
+  const left = ordered.map((member) => ({ member: member.name, ...runtime.texts.manualRestart(member) }));
+  if (given.json === true) terminal.json({ restarted: [], left });
+  const headline = `Quorate does not control the members of ${plan.cluster.name}, so nothing was restarted`;
+  printSummary(terminal, { headline, isDone: false });
+  terminal.checklist(
+    'Restart them in this order',
+    left.flatMap(({ member, text, shell }) => [
+      ...(shell === undefined ? [`${text}`] : [`${text}:`, `  ${shell}`]),
+      `wait until ${command('status')} shows that ${member} is healthy`,
+    ]),
+  );
+  return exitCodes.pending;
+}

@@ -1,0 +1,74 @@
+// The prompts and output that are shared by the commands that grant a role.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { AccessDifference } from '../../../access/access-difference.js';
+import { describeRole, type HeldRole, inheritedEndDate, type UserAccess } from '../../../access/resulting.js';
+import type { WrittenDecision } from '../../../operations/users/commit.js';
+import type { GrantResult } from '../../../operations/users/grant.js';
+import { formatEndDate } from '../../../plan/until.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { quoteIfNeeded } from '../../../util/format.js';
+import type { Context } from '../command.js';
+import type { Fact } from '../layout.js';
+import { confirm, confirmChange } from '../prompts/ask.js';
+import type { Summary } from '../result.js';
+import { parseUntilOption } from './until.js';
+
+interface EndDateOptions {
+  readonly until?: string | undefined;
+  readonly yes?: boolean | undefined;
+}
+
+/**
+ * Returns the end date of a new role, or undefined if it is permanent. Without `--until`, that is the date on which
+ * the existing access ends. A user at a terminal is asked first.
+ * @param present - The user's current access, or undefined if the store could not be read.
+ */
+export async function chooseEndDate(
+  { terminal, now }: Context,
+  { until, yes }: EndDateOptions,
+  present: UserAccess | undefined,
+): Promise<string | undefined> {
+  if (until !== undefined) return parseUntilOption({ until }, { now, report: terminal });
+  if (present === undefined) return undefined;
+  if (!terminal.interactive || yes === true) return inheritedEndDate(present);
+  const { name, proposedUntil, endedAt } = present;
+  if (proposedUntil !== undefined) {
+    const question = `The access of ${name} was granted until ${formatEndDate(proposedUntil)}. End this role then too?`;
+    return (await confirm(question)) ? proposedUntil : undefined;
+  }
+  if (endedAt === undefined) return undefined;
+  terminal.warn(`the access of ${name} ended ${formatEndDate(endedAt)}, and this role has no end date`);
+  if (await confirmChange('Grant it permanently?')) return undefined;
+  throw new WizardError('cancelled', 'cancelled: nothing was changed');
+}
+
+export const hasChanged = ({ steps, difference }: WrittenDecision): boolean => steps.length + difference.length > 0;
+
+/** The result of a command that has changed no user and no role in the store. */
+export function summaryWithoutChange({ before, workspace, verifications }: GrantResult): Summary {
+  const isEdited = !isDeepStrictEqual(before.plan.access, workspace.plan.access);
+  return {
+    headline: isEdited ? "the plan is updated; no user's access has changed" : 'nothing changed',
+    isDone: isEdited,
+    // Omit confirmed verifications, because nothing changed that could be reported as verified.
+    verifications: verifications.filter(({ outcome }) => outcome !== 'confirmed'),
+  };
+}
+
+/** A line for each role, with its permissions and its end date. */
+export const accessFact = (roles: readonly HeldRole[]): Fact => [
+  'Access',
+  ...(roles.length === 0 ? ['none'] : new Set(roles.map((role) => describeRole(role)))),
+];
+
+/** Prints each role with its permissions and its end date; nothing if the store could not be read. */
+export function printAccess({ terminal }: Context, access: UserAccess | undefined): void {
+  if (access === undefined) return;
+  terminal.say(`roles of ${quoteIfNeeded(access.name)}:${access.roles.length === 0 ? ' (none)' : ''}`);
+  for (const role of access.roles) terminal.say(`  ${describeRole(role)}`);
+}
+
+/** Returns the access changes of users who existed before. A new user's access is already shown with their roles. */
+export const changesOfExistingUsers = ({ before, difference }: WrittenDecision): readonly AccessDifference[] =>
+  difference.filter(({ user }) => before.facts.store.users.has(user));

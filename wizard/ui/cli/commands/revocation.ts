@@ -1,0 +1,75 @@
+// What the commands that revoke certificates share.
+
+import { enforcementSteps } from '../../../access/probes/revocations.js';
+import { isRefuted, membersOf, type Verification } from '../../../access/probes/verification.js';
+import { openWorkspace, type Workspace } from '../../../members/workspace.js';
+import { findRestartObstacle } from '../../../operations/credentials/close-connections.js';
+import type { EndedCredentials } from '../../../operations/credentials/end.js';
+import { acceptedCertificates, type Credential, isOpenConnection } from '../../../operations/credentials/list.js';
+import { reportWhatStillWorks } from '../../../operations/credentials/report.js';
+import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
+import { deliverRevocations, reportCrlDistribution } from '../../../operations/deliver-certificates.js';
+import { mayHaveRun } from '../../../operations/member-state/has-run.js';
+import type { Plan } from '../../../plan/plan.js';
+import type { ExitCode } from '../../../util/errors/errors.js';
+import { renderHint } from '../../../util/errors/hints.js';
+import { leaveStep } from '../../../util/errors/work.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { printSummary, type Summary } from '../result.js';
+
+type RestartOptions = Pick<Options<'cert revoke'>, 'restart'>;
+
+/** What a revocation has achieved. */
+export interface RevocationOutcome {
+  readonly stillWorks: readonly Credential[];
+  readonly verifications: readonly Verification[];
+}
+
+/** Leaves out the connections that the guard closes once the command has printed its result, or else fails. */
+export async function stillWorksAtEnd(
+  workspace: Workspace,
+  { restart }: RestartOptions,
+  { stillWorks, verifications, uploadFailure }: RevocationOutcome & { readonly uploadFailure: Error | undefined },
+): Promise<readonly Credential[]> {
+  const succeeds = uploadFailure === undefined && !verifications.some(isRefuted);
+  const closes = succeeds && restart !== false && (await findRestartObstacle(workspace)) === undefined;
+  return stillWorks.filter((each) => !(closes && isOpenConnection(each)));
+}
+
+/** Where the user copies the revocation list, only a test shows that a member has it. */
+async function checkCopiedLists(workspace: Workspace, verifications: readonly Verification[]): Promise<void> {
+  const { plan, dir, report, runtime } = workspace;
+  const untested = verifications.filter(
+    (each) => each.claim === 'certificate-rejected' && each.outcome === 'unverified',
+  );
+  if (untested.length === 0 || (await runtime.driver.manager(dir)) !== 'user' || !(await mayHaveRun(workspace))) return;
+  const [member = plan.members[0]?.name ?? ''] = membersOf(untested);
+  const steps = renderHint(await enforcementSteps(workspace, member));
+  leaveStep(report, `members accept the certificate until they have the new revocation list; ${steps}`);
+}
+
+/**
+ * Finishes a command that has revoked certificates: uploads the revocation list, and verifies that the credentials are
+ * rejected.
+ * @param describe - Prints the command's JSON, if any, and returns its summary.
+ */
+export async function concludeRevocation(
+  context: Context,
+  given: RestartOptions,
+  plan: Plan,
+  ended: EndedCredentials,
+  describe: (outcome: RevocationOutcome) => Promise<Summary>,
+): Promise<ExitCode> {
+  const workspace = openWorkspace(context, plan);
+  await reportCrlDistribution(workspace, ended);
+  reportWhatStillWorks(context, ended);
+  const uploadFailure = await deliverRevocations(workspace);
+  const verifications = await verifyEndedCredentials(workspace, ended);
+  await checkCopiedLists(workspace, verifications);
+  const left = await stillWorksAtEnd(workspace, given, { ...ended, verifications, uploadFailure });
+  const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
+  const code = printSummary(context.terminal, { verifications, ...result });
+  if (uploadFailure !== undefined) throw uploadFailure;
+  return code;
+}

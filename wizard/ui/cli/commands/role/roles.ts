@@ -1,0 +1,165 @@
+import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
+import { readLiveAccess } from '../../../../access/drift.js';
+import { formatPermissions } from '../../../../access/format-keys.js';
+import { probeMembers } from '../../../../access/probes/members.js';
+import { rolePermissionsProbe } from '../../../../access/probes/users.js';
+import { verificationsJson } from '../../../../access/probes/verification.js';
+import { effectiveRolePermissions, holdersByRole, toUsersAndRoles } from '../../../../access/users-and-roles.js';
+import {
+  arePermissionsEqual,
+  type EffectivePermissions,
+  intersectPermissions,
+} from '../../../../members/client/permissions.js';
+import { openWorkspace, type Workspace } from '../../../../members/workspace.js';
+import { requireInStore, type WrittenDecision } from '../../../../operations/users/commit.js';
+import { rightsIn } from '../../../../operations/users/prefixes.js';
+import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../../operations/users/roles.js';
+import type { PlanPermission } from '../../../../plan/permissions.js';
+import { isFilesOnly, type Role, rootUserAndRole } from '../../../../plan/plan.js';
+import { rolePresets } from '../../../../plan/presets.js';
+import { command } from '../../../../util/errors/hints.js';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../../util/errors/usage.js';
+import { quoteIfNeeded } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { CommandResult, Summary } from '../../result.js';
+import { readPlan, readWorkspace } from '../plan-file.js';
+import { hasChanged, summaryWithoutChange } from '../resulting-access.js';
+import { parsePrefixOptions } from './permissions.js';
+
+/** Builds a role from its name, `--preset` and the prefix options. Fails if they give no permission. */
+function roleFrom(context: Context, given: Options<'role add' | 'role grant' | 'role revoke'>): Role {
+  const { name, preset } = given;
+  if (preset !== undefined && !Object.hasOwn(rolePresets, preset))
+    throw usageErrorFromFindings([unknownChoiceFinding('--preset', preset, Object.keys(rolePresets))]);
+  const permissions: PlanPermission[] = [
+    ...(rolePresets[preset ?? '']?.permissions ?? []),
+    ...parsePrefixOptions(context, given),
+  ];
+  if (permissions.length === 0)
+    throw usageError('no permission is given', 'add --read PREFIX, --write PREFIX, --readwrite PREFIX or --preset APP');
+  return { name, permissions };
+}
+
+/**
+ * Verifies the role's permissions at the members, and builds the command's result.
+ * @param kind - Undefined for a new role, which is not verified because it has no users yet.
+ */
+async function verifyRole(
+  context: Context,
+  { name }: Options<'role add' | 'role grant' | 'role revoke'>,
+  result: WrittenDecision,
+  kind?: 'granted' | 'revoked',
+): Promise<CommandResult> {
+  const { terminal } = context;
+  const { workspace, after, difference } = result;
+  const allowed = effectiveRolePermissions(after.facts.store, name);
+  const permissions = formatPermissions(allowed);
+  const verifications = await probeMembers(workspace, kind ? [rolePermissionsProbe(name, kind, allowed)] : []);
+  const json = (): object => ({ name, permissions, difference, verifications: verificationsJson(verifications) });
+  const role = `role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`;
+  if (!hasChanged(result))
+    return { json, summary: { ...summaryWithoutChange({ ...result, verifications }), notes: [role] } };
+  warnOfNewEndDates(terminal, difference);
+  const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
+  return { json, summary: { headline, notes: describeDifference(difference), verifications } };
+}
+
+/** Opens the workspace, and holds back later messages until the result is printed. */
+async function beginChange(context: Context): Promise<Workspace> {
+  const workspace = await readWorkspace(context);
+  context.terminal.holdMessages();
+  return workspace;
+}
+
+const describePlannedRole = (name: string, { after }: WrittenDecision): Summary => ({
+  headline: `added the role ${quoteIfNeeded(name)} to the plan`,
+  notes: [
+    after.isRunning
+      ? `the store lacks it (${after.unreachable}); once it can be read: ${command('bootstrap')}`
+      : `no member responds, so the store lacks it; once the cluster runs: ${command('bootstrap')}`,
+  ],
+});
+
+export async function roleAddCommand(context: Context, given: Options<'role add'>): Promise<CommandResult> {
+  const role = roleFrom(context, given);
+  const result = await addRole(await beginChange(context), role);
+  // With `filesOnly`, DIR is prepared before the cluster exists, so an unreachable store is not an error.
+  const isOnlyPlanned =
+    result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true;
+  const added = isOnlyPlanned
+    ? { summary: describePlannedRole(given.name, result) }
+    : await verifyRole(context, given, requireInStore(result));
+  context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
+  context.terminal.next('to an existing one', command('user grant NAME', given.name));
+  return added;
+}
+
+export async function roleGrantCommand(context: Context, given: Options<'role grant'>): Promise<CommandResult> {
+  const role = roleFrom(context, given);
+  const result = await grantPermissions(await beginChange(context), role);
+  return verifyRole(context, given, result, 'granted');
+}
+
+export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<CommandResult> {
+  const role = roleFrom(context, given);
+  const result = await revokePermissions(await beginChange(context), role);
+  const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
+  const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
+  if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
+  return verifyRole(context, given, result, 'revoked');
+}
+
+export async function roleRemoveCommand(context: Context, { name }: Options<'role remove'>): Promise<CommandResult> {
+  await removeRole(await beginChange(context), name);
+  return { summary: { headline: `removed the role ${quoteIfNeeded(name)}` } };
+}
+
+function storeState(planned: EffectivePermissions | undefined, stored: EffectivePermissions | undefined): string {
+  if (planned === undefined) return 'not in the plan';
+  if (stored === undefined) return 'missing';
+  return arePermissionsEqual(planned, stored) ? 'up to date' : 'differs';
+}
+
+const maxUsersShown = 5;
+
+export async function roleListCommand(context: Context): Promise<CommandResult> {
+  const { terminal } = context;
+  const plan = await readPlan(context);
+  const declared = toUsersAndRoles(plan.access, context.now());
+  const live = await readLiveAccess(openWorkspace(context, plan));
+  const stored = 'unknown' in live ? undefined : live.facts.store;
+  const holders = holdersByRole(stored ?? declared);
+  const roles = [...new Set([...declared.roles.keys(), ...(stored?.roles.keys() ?? [])])].map((name) => {
+    const [planned, actual] = [declared, stored].map((each) =>
+      each !== undefined && (name === rootUserAndRole || each.roles.has(name))
+        ? effectiveRolePermissions(each, name)
+        : undefined,
+    );
+    return {
+      name,
+      permissions: formatPermissions(planned ?? actual ?? { read: [], write: [] }),
+      users: holders.get(name) ?? [],
+      store: stored === undefined ? 'unknown' : storeState(planned, actual),
+    };
+  });
+  if ('unknown' in live) terminal.say(`the store was not checked: ${live.unknown}`);
+  return {
+    json: () => ({ roles }),
+    text() {
+      const usersText = (users: readonly string[]): string =>
+        users.length > maxUsersShown ? `${users.length} users` : users.map(quoteIfNeeded).join(', ') || '-';
+      terminal.table([
+        ['ROLE', 'STORE', 'USERS', 'PERMISSIONS'],
+        ...roles.map(({ name, store, users, permissions }) => [
+          quoteIfNeeded(name),
+          store,
+          usersText(users),
+          permissions.join(', ') || '-',
+        ]),
+      ]);
+      if (roles.some(({ store }) => ['missing', 'differs'].includes(store)))
+        terminal.say(`${command('access plan')} shows the differences`);
+    },
+  };
+}

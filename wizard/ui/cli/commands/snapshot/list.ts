@@ -1,0 +1,42 @@
+import { basename } from 'node:path';
+import { backupFolder } from '../../../../members/client/backup-files.js';
+import { openWorkspace } from '../../../../members/workspace.js';
+import {
+  describeLocalBackups,
+  latestFirst,
+  listHostBackups,
+} from '../../../../operations/recovery/backup-locations.js';
+import type { ExitCode } from '../../../../util/errors/errors.js';
+import { exitCodes } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { formatFileSize } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { readPlan } from '../plan-file.js';
+
+export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {
+  const { terminal, dir } = context;
+  const plan = await readPlan(context);
+  const workspace = openWorkspace(context, plan);
+  const { backups: onHosts, unreachable } = await listHostBackups(workspace);
+  const backups = latestFirst([...(await describeLocalBackups(workspace)), ...onHosts]);
+  const entries = backups.map((backup) => ({
+    ...backup,
+    name: basename(backup.path),
+    savedAt: new Date(backup.savedAt).toISOString(),
+  }));
+  const rows = entries.map(({ name, savedAt, revision, bytes, error, isForeign }) => [
+    isForeign ? `${name} (other cluster)` : name,
+    savedAt.slice(0, 16).replace('T', ' '),
+    error === undefined ? String(revision ?? 'unknown') : 'damaged',
+    formatFileSize(bytes),
+  ]);
+  if (json === true) terminal.json({ backups: entries, unreachable });
+  else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
+  else if (unreachable.length > 0)
+    terminal.say(`not all hosts could be asked; ${command('status')} names the newest backup on a host`);
+  else terminal.say(`found no backup; ${command('upkeep')} saves one in ${backupFolder(plan, dir)}`);
+  for (const { error } of backups) if (error !== undefined) terminal.warn(error);
+  for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
+  return unreachable.length > 0 ? exitCodes.failed : exitCodes.done;
+}

@@ -1,0 +1,253 @@
+import { stat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import { formatHexId } from '#cluster';
+import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
+import { dataFolder } from '../../../../dir/layout.js';
+import { recordApplied } from '../../../../dir/record-write.js';
+import { snapshotTime } from '../../../../members/client/snapshot-save.js';
+import type { Workspace } from '../../../../members/workspace.js';
+import { plainName } from '../../../../operations/recovery/backup-contents.js';
+import { backupName } from '../../../../operations/recovery/backup-locations.js';
+import {
+  replacementTargets,
+  restoreCluster,
+  withPlainSnapshot,
+} from '../../../../operations/recovery/restore-snapshot.js';
+import { findOrigin, type OriginFinding } from '../../../../operations/recovery/snapshot-origin.js';
+import {
+  type RestoreLayout,
+  type RestoreOptions,
+  type RestoreResult,
+  restoreMember,
+} from '../../../../operations/restore/restore.js';
+import type { EngineName } from '../../../../plan/plan.js';
+import { engineNames } from '../../../../plan/values.js';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { formatTimestamp, pluralize } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { Fact } from '../../layout.js';
+import { printResult, printSummary } from '../../result.js';
+import type { Terminal } from '../../terminal.js';
+import { requireConfirmation } from '../confirm.js';
+import { findPlan, readWorkspace } from '../plan-file.js';
+import { withNewIdentity } from '../recover/new-identity.js';
+import { parseRestoreChoices, readIdentityOption } from '../recover/restore-options.js';
+import {
+  isOnlyRestore,
+  printRecovery,
+  printRestore,
+  sayRestoredState,
+  warnOfOrigin,
+  warnOfStaleTokens,
+} from '../recovery-review.js';
+import { restorePrefix } from './restore-prefix.js';
+
+export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
+  const { terminal, signal } = context;
+  const { prefix } = given;
+  const choices = parseRestoreChoices(given);
+  const optionsFor = (file: string): RestoreOptions => ({
+    ...choices,
+    file: resolve(file),
+    signal,
+    progress: (done, whole) => terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
+  });
+  if (given.dataDir !== undefined && prefix === undefined)
+    await restoreOneMember(context, given, optionsFor(given.file));
+  else
+    await withPlainSnapshot(await readWorkspace(context), given.file, await readIdentityOption(given), (file, path) =>
+      prefix === undefined
+        ? restorePlannedMembers(context, { ...given, file: path }, optionsFor(file))
+        : restorePrefix(context, { ...given, file }, prefix),
+    );
+  return exitCodes.done;
+}
+
+async function restoreOneMember(
+  context: Context,
+  given: Options<'snapshot restore'>,
+  options: RestoreOptions,
+): Promise<void> {
+  const { terminal } = context;
+  if ((given.identity ?? given.etcd ?? given.node ?? given.program) !== undefined)
+    throw usageError('--data-dir only unpacks a plain snapshot', 'omit the options for keys and programs');
+  const layout = memberLayout(given);
+  const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
+  terminal.holdMessages();
+  const result = await restoreMember(engine, layout, options);
+  sayRestored(terminal, given, result);
+  printPrepared(terminal, options.file, result, [
+    formatNotes[engine],
+    `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
+  ]);
+}
+
+/** Prints the folders with the restored data, on which no member has been started yet. */
+function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
+  const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
+  printSummary(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
+}
+
+async function restorePlannedMembers(
+  session: Context,
+  given: Options<'snapshot restore'>,
+  options: RestoreOptions,
+): Promise<void> {
+  const context = await withNewIdentity(session);
+  const { terminal } = context;
+  const workspace = await readWorkspace(context);
+  const { engine } = workspace.plan.cluster;
+  if ((engineOf(given) ?? engine) !== engine)
+    throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
+  let restored: RestoreResult | undefined;
+  const found = await findOrigin(workspace, options.file, given.file);
+  warnOfOrigin(terminal, found, options);
+  terminal.holdMessages();
+  const next = await restoreCluster(
+    workspace,
+    { ...options, ...found },
+    {
+      mayReplace: given.yes === true || terminal.interactive,
+      replaceData: () => replaceData(context, given, workspace, { ...options, ...found }),
+      onRestored(result) {
+        restored = result;
+        sayRestored(terminal, given, result);
+      },
+    },
+  );
+  await recordApplied(context);
+  if (restored === undefined) return;
+  if (next === 'start') warnOfStaleTokens(terminal, restored);
+  printPrepared(terminal, given.file, restored);
+  if (next === 'start')
+    return terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
+  const result = await (await import('../deploy.js')).deployCommand(session, {
+    restore: true,
+    yes: given.yes,
+    etcd: given.etcd,
+    node: given.node,
+    program: given.program,
+  });
+  await printResult(terminal, {}, result);
+  warnOfStaleTokens(terminal, restored);
+}
+
+/** Formats a snapshot's date. Snapshots do not record one, so it comes from the file name or the modification time. */
+async function dateOf(cluster: string, name: string, file: string): Promise<string> {
+  const time = snapshotTime(cluster, plainName(name)) ?? (await stat(file)).mtimeMs;
+  return `${formatTimestamp(new Date(time).toISOString())} UTC`;
+}
+
+/** Asks for confirmation, and replaces the members' data in a recovery. */
+async function replaceData(
+  context: Context,
+  given: Options<'snapshot restore'>,
+  workspace: Workspace,
+  options: RestoreOptions & OriginFinding,
+): Promise<void> {
+  const { terminal, signal } = context;
+  const { plan } = workspace;
+  const { recoverWithReview } = await import('../recover/recover.js');
+  const targets = replacementTargets(workspace);
+  const status = await snapshotStatus(options.file, { signal });
+  const name = backupName(plan, given.file);
+  const snapshot = `${name}, dated ${await dateOf(plan.cluster.name, name, options.file)}`;
+  await recoverWithReview(context, given, plan, {
+    replacements: new Map(),
+    restores: true,
+    findBackup: async () => ({ ...status, file: options.file, origin: options.origin, path: given.file }),
+    onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
+    async review(recovery) {
+      if (!isOnlyRestore(recovery)) printRecovery(terminal, recovery);
+      else printRestore(terminal, recovery);
+      const question = isOnlyRestore(recovery)
+        ? `Return ${plan.cluster.name} to ${snapshot}? Later writes are lost.`
+        : 'Take these steps?';
+      await requireConfirmation(context, given, question, 'these steps were not taken');
+    },
+    describe: (state) => ({
+      headline: `restored ${pluralize(status.keys, 'key')}; ${state}`,
+      facts: [
+        ['Snapshot', snapshot],
+        ['Previous data', describePreviousData(context, workspace)],
+      ],
+    }),
+  });
+}
+
+/** Says where the replaced data was moved. Data folders outside DIR are moved aside on their own disk. */
+function describePreviousData({ terminal, dir }: Context, { plan, runtime }: Workspace): string {
+  const isInDir = runtime.layout.dataFolders().length > plan.members.length;
+  return isInDir ? terminal.path(join(dir, 'retired', dataFolder)) : "moved aside, on each member's disk";
+}
+
+const formatNotes: Readonly<Record<EngineName, string>> = {
+  included: 'this data is for the included store (quorate serve); etcd cannot read it, and needs --engine etcd',
+  etcd: 'this data is for etcd; the included store (quorate serve) cannot read it, and needs --engine included',
+};
+
+function engineOf({ engine }: Options<'snapshot restore'>): EngineName | undefined {
+  const known = engineNames.find((each) => each === engine);
+  if (engine === undefined || known !== undefined) return known;
+  throw usageError(`--engine ${String(engine)}: unknown engine`, `use ${engineNames.join(' or ')}`);
+}
+
+function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, result: RestoreResult): void {
+  const { engine, restored, revision, bump } = result;
+  const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
+  const common = { engine, revision, bumpedBy: bump, restored: targets, leftOutUsers: result.access?.leftOut ?? [] };
+  if (json !== true) for (const { name, dataDir } of targets) terminal.resultForScripts(`${name}  ${dataDir}`);
+  if (typeof restored === 'string') {
+    if (json === true) terminal.json({ tool: restored, ...common });
+    terminal.detail(`data prepared by ${restored}`);
+  } else {
+    const { clusterId, members, ...state } = restored;
+    const ids = {
+      clusterId: formatHexId(clusterId),
+      members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
+    };
+    if (json === true) terminal.json({ ...common, ...state, ...ids });
+    terminal.detail(summary(restored));
+    if (!restored.authEnabled)
+      terminal.warn(`auth is disabled in this snapshot; once the cluster runs, ${command('bootstrap')} enables it`);
+  }
+  sayRestoredState(terminal, result);
+}
+
+const summary = ({ revision, changes, leases, users, roles, authEnabled }: SnapshotRestoreResult): string =>
+  [
+    `revision ${revision}`,
+    pluralize(changes, 'key change'),
+    pluralize(leases, 'lease'),
+    pluralize(users, 'user'),
+    pluralize(roles, 'role'),
+    `auth ${authEnabled ? 'enabled' : 'disabled'}`,
+  ].join(', ');
+
+const memberFlags = {
+  name: 'name',
+  dataDir: 'data-dir',
+  walDir: 'wal-dir',
+  initialCluster: 'initial-cluster',
+  initialClusterToken: 'initial-cluster-token',
+  initialAdvertisePeerUrls: 'initial-advertise-peer-urls',
+} as const;
+
+/** Builds the layout for restoring a single member. Its flags are parsed and checked as they are by `serve`. */
+function memberLayout(given: Options<'snapshot restore'>): RestoreLayout {
+  const flags = Object.entries(memberFlags).flatMap(([option, flag]) => {
+    const value = given[option as keyof typeof memberFlags];
+    return typeof value === 'string' ? [`--${flag}=${value}`] : [];
+  });
+  const { name: own, walDir, ...config } = readMemberDataConfig(flags);
+  return {
+    token: config.initialClusterToken,
+    members: config.initialCluster.map(({ name, urls }) => ({ name, peerUrls: urls.map(({ text }) => text) })),
+    targets: [
+      { name: own, dataDir: resolve(config.dataDir), ...(walDir === undefined ? {} : { walDir: resolve(walDir) }) },
+    ],
+  };
+}

@@ -1,0 +1,40 @@
+import { connectionFailureOf } from '#cluster';
+import { missingCaError, needsCaImport } from '../../../artifacts/missing-ca.js';
+import { upCommandLine } from '../../../members/runtime/hints.js';
+import { isStopped, runtimeFor } from '../../../members/runtime/runtimes.js';
+import type { Plan } from '../../../plan/plan.js';
+import { WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import type { Options } from '../catalogue/options.js';
+import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
+import { findPlan } from './plan-file.js';
+
+/** Says why a member refuses connections, with the command that starts or moves it. */
+async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<Error> {
+  const notRunning = (what: string, hint: string): WizardError =>
+    new WizardError('not-running', what, { cause: error, hint });
+  const [fault] = await runtimeFor(plan).driver.diagnose(dir, plan.members);
+  if (fault?.command !== undefined) return notRunning(fault.why, fault.next);
+  if (await isStopped(plan, dir))
+    return notRunning(`${plan.cluster.name} is not running on this machine`, upCommandLine());
+  if (connectionFailureOf(error) !== 'refused') return error;
+  return notRunning(error.message, `${command('status')} says why, and how to start the members`);
+}
+
+/**
+ * Replaces an error that follows from the cluster's state with one whose hint works in that state. Other errors are
+ * returned unchanged.
+ */
+export async function explainByState(
+  error: unknown,
+  context: Context,
+  given: GlobalOptions & ConnectionOptions & Pick<Options<'cert verify'>, 'endpoint'>,
+): Promise<unknown> {
+  if (!(error instanceof Error && 'code' in error)) return error;
+  const namesEndpoint = [given.endpoints, given.endpoint].some((named) => named !== undefined);
+  const isRefused = error.code === 'connection-failed' && !namesEndpoint;
+  const plan = isRefused || error.code === 'authority-absent' ? await findPlan(context) : undefined;
+  if (plan === undefined) return error;
+  if (isRefused) return explainConnectionError(error, plan, context.dir);
+  return (await needsCaImport(plan, context.dir)) ? missingCaError() : error;
+}

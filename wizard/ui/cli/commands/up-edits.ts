@@ -1,0 +1,77 @@
+// What `quorate up` does about pending edits of the plan, before it starts the members.
+
+import { PkiError } from '#pki';
+import { describeLostRecord, readRecord } from '../../../dir/applied-plan.js';
+import { listPendingFields } from '../../../dir/plan-store.js';
+import { runtimeFor } from '../../../members/runtime/runtimes.js';
+import { reopenWorkspace } from '../../../members/workspace.js';
+import { formatFields } from '../../../plan/differences.js';
+import { exitCodes, WizardError } from '../../../util/errors/errors.js';
+import { command } from '../../../util/errors/hints.js';
+import { isBeforeWork } from '../../../util/errors/work.js';
+import type { Options } from '../catalogue/options.js';
+import type { Context } from '../command.js';
+import { printResult } from '../result.js';
+import { printChanges, printChangeWarnings } from './changes.js';
+import { readPlan, readWorkspace, withEditedPlan } from './plan-file.js';
+
+/** Applies the edits as `quorate apply` does, but leaves stopped members to `up`. Returns false if they are declined. */
+async function applyEdits(context: Context, given: Options<'up'>): Promise<boolean> {
+  const { terminal } = context;
+  const { applyAndReport, confirmChanges } = await import('./apply.js');
+  const { planApply } = await import('../../../operations/apply/apply.js');
+  const workspace = await readWorkspace(await withEditedPlan(context));
+  workspace.runtime.driver.requireLocal();
+  const planned = await planApply(workspace, { starts: false });
+  const asks = given.yes !== true;
+  if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
+  printChangeWarnings(terminal, planned.changes);
+  if (asks && !(await confirmChanges(planned.changes))) return false;
+  const result = await applyAndReport(context, workspace, planned, {});
+  const code = await printResult(terminal, given, result);
+  if (code === exitCodes.failed) throw new WizardError('unverified', 'the edits were not verified');
+  return true;
+}
+
+/** Describes why the plan file is not what `up` would start. Undefined if it is. */
+async function describePending(context: Context): Promise<string | undefined> {
+  const { state } = await readRecord(context.dir);
+  if (state === 'unapplied') return 'the plan has not been applied';
+  if (state !== 'present') return describeLostRecord(context.dir, state);
+  const fields = await listPendingFields(await reopenWorkspace(await withEditedPlan(context)));
+  return fields.length === 0 ? undefined : `the plan has pending edits of ${formatFields(fields)}`;
+}
+
+async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise<string | undefined> {
+  const pending = await describePending(context);
+  // Starting some members, or an empty cluster, is a repair, and no time for other changes.
+  const isRepair = (given.members ?? []).length > 0 || given.newCluster === true;
+  if (pending === undefined || isRepair || !(given.yes === true || context.terminal.interactive)) return pending;
+  const { guardChange } = await import('../../../operations/guard.js');
+  const code = await guardChange(
+    context,
+    { name: 'up', changesDir: true, applies: 'plan', endsAccess: true },
+    async () => ((await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled),
+  );
+  return code === exitCodes.done ? undefined : pending;
+}
+
+/**
+ * Applies pending edits after a question, or with `--yes`. Otherwise they stay pending, and so does a plan that is
+ * invalid, outdated or refused, unless `--yes` asks for it.
+ * @throws {@link WizardError} `plan-differs` if DIR then has no record, so that nothing says what to start.
+ */
+export async function offerPendingEdits(context: Context, given: Options<'up'>): Promise<void> {
+  const { terminal, dir } = context;
+  runtimeFor(await readPlan(context)).driver.requireLocal();
+  const pending = await applyIfConfirmed(context, given).catch((error: unknown) => {
+    const isAboutPlan = error instanceof PkiError || (error instanceof WizardError && error.code === 'plan-refused');
+    if (given.yes === true || !isAboutPlan || !isBeforeWork()) throw error;
+    return `the plan can't be applied, and ${command('plan')} says why`;
+  });
+  if (pending === undefined) return;
+  const { state } = await readRecord(dir);
+  const hint = [{ text: 'to review and apply the plan', command: ['apply'] }];
+  if (state === 'missing' || state === 'damaged') throw new WizardError('plan-differs', pending, { hint });
+  if (state === 'present') terminal.warn(`${pending}; the members run as they were last applied`);
+}

@@ -1,0 +1,74 @@
+import { resolve } from 'node:path';
+import { verificationsJson } from '../../../../access/probes/verification.js';
+import { reopenWorkspace } from '../../../../members/workspace.js';
+import { addUsers, verifyAddedUsers } from '../../../../operations/users/add.js';
+import type { ExitCode } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { formatNames } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { readPasswordOfNewUser } from '../../given-password.js';
+import { printResult } from '../../result.js';
+import { addedJson, summarizeAdded } from './added.js';
+import { kitPathsOf, type Packs, packKits, requireNewFiles, sayPassphrases, suggestHandOut } from './hand-out.js';
+import { parseRequest, refuseMixedOptions } from './requested-access.js';
+
+export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<ExitCode> {
+  const { terminal } = context;
+  refuseMixedOptions(given);
+  if (given.csr !== undefined) {
+    const { approveFile } = await import('./approve.js');
+    return printResult(terminal, given, await approveFile(context, { ...given, file: given.csr }));
+  }
+  const { names, request, skipped, onlyPacks } = await parseRequest(context, given);
+  for (const { name, reason } of skipped) terminal.warn(`skipped: ${name} ${reason}`);
+  if (skipped.length > 0)
+    terminal.hint(
+      `to do it on purpose: ${command('user add NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`,
+    );
+  if (names.length === 0)
+    return printResult(terminal, given, {
+      json: () => ({ users: [], skipped }),
+      summary: { headline: 'no user was added', isDone: false },
+    });
+  const isAlone = names.length === 1 && given.from === undefined;
+  const packs = packsOf(names, given.pack, isAlone);
+  await requireNewFiles(packs.values(), '--pack');
+  const password = given.passwordStdin === true ? await readPasswordOfNewUser(context, names) : given.password === true;
+  const before = await reopenWorkspace(context);
+  terminal.holdMessages();
+  const result = await addUsers(
+    before,
+    { ...request, password },
+    { names, needsKit: packs.size > 0 ? 'add --before-auth' : undefined },
+  );
+  const { added, difference } = result;
+  const verifications = await verifyAddedUsers(result);
+  const passphrases = await packKits(context, packs);
+  const packed = { headline: `packed the ${isAlone ? 'kit' : 'kits'} of ${formatNames(names)}` };
+  const code = await printResult(terminal, given, {
+    json: () => ({
+      users: added.map((one) => ({
+        ...addedJson(result, one),
+        packed: packs.get(one.user.name),
+        passphrase: passphrases.get(one.user.name),
+      })),
+      skipped,
+      difference,
+      verifications: verificationsJson(verifications),
+    }),
+    text() {
+      for (const path of [...packs.values(), ...kitPathsOf(result)]) terminal.resultForScripts(path);
+    },
+    summary: await summarizeAdded(context, result, verifications, onlyPacks ? packed : undefined),
+  });
+  sayPassphrases(context, passphrases);
+  if (given.json !== true) await suggestHandOut(context, result, packs);
+  return code;
+}
+
+/** Returns the paths of the packed kits. `--pack` names a file for one user, and otherwise a folder. */
+function packsOf(names: readonly string[], pack: string | undefined, isAlone: boolean): Packs {
+  if (pack === undefined) return new Map();
+  return new Map(names.map((name) => [name, isAlone ? resolve(pack) : resolve(pack, `${name}.kit`)]));
+}

@@ -1,0 +1,64 @@
+import { basename, resolve } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { requireIssuedKit } from '../../../../operations/users/issued-kit.js';
+import { writePackedKit } from '../../../../operations/users/kit-archive.js';
+import { type ArchiveFormat, writeKitArchive } from '../../../../operations/users/kit-export.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import { readWorkspace } from '../plan-file.js';
+import { requireNewFiles, sayPassphrases } from './hand-out.js';
+
+type Format = ArchiveFormat | 'kit';
+
+const formatsBySuffix: Readonly<Record<string, Format>> = {
+  '.tar.gz': 'tar.gz',
+  '.tgz': 'tar.gz',
+  '.zip': 'zip',
+  '.kit': 'kit',
+};
+
+const openingCommands: Readonly<Record<Format, string>> = {
+  'tar.gz': 'tar -xzf',
+  zip: 'unzip',
+  kit: 'quorate user kit',
+};
+
+function formatOf({ name, out }: Options<'user export'>): Format {
+  const format = Object.entries(formatsBySuffix).find(([suffix]) => out?.toLowerCase().endsWith(suffix))?.[1];
+  if (format !== undefined) return format;
+  throw usageError(out === undefined ? '--out is missing' : `${out} does not end in .tar.gz, .zip or .kit`, [
+    { text: 'for an archive', command: ['user', 'export', name, '--out', `${name}.tar.gz`] },
+    { text: 'for an encrypted file', command: ['user', 'export', name, '--out', `${name}.kit`] },
+  ]);
+}
+
+export async function userExportCommand(context: Context, given: Options<'user export'>): Promise<CommandResult> {
+  const { terminal, dir } = context;
+  const { name, out = '' } = given;
+  const format = formatOf(given);
+  const file = resolve(out);
+  const { user } = await requireIssuedKit(await readWorkspace(context), name);
+  await requireNewFiles([file], '--out');
+  terminal.holdMessages();
+  if (format === 'kit') sayPassphrases(context, new Map([[name, await writePackedKit(dir, name, file)]]));
+  else await writeKitArchive(dir, name, file, format);
+  const hasKey = user.key !== 'elsewhere';
+  if (format !== 'kit' && hasKey)
+    terminal.say(
+      `it has the private key, so send it securely, or encrypt it: ${command('user export', name, '--out', `${name}.kit`)}`,
+    );
+  const key = hasKey ? '' : ` --key ${quoteShellIfNeeded(`${name}.key`)}`;
+  const open = `${openingCommands[format]} ${quoteShellIfNeeded(basename(file))}`;
+  const load = hasKey
+    ? `cd ${quoteShellIfNeeded(name)} && . ./${quoteShellIfNeeded(`${name}.env`)}`
+    : `quorate user kit ${quoteShellIfNeeded(name)}${key}`;
+  terminal.next(`send it to ${name}, who runs`, ...(format === 'kit' ? [open + key] : [open, load]));
+  return {
+    json: () => ({ name, file, format }),
+    text: () => terminal.resultForScripts(file),
+    summary: { headline: `wrote the kit of ${name} to ${terminal.path(file)}` },
+  };
+}

@@ -1,0 +1,91 @@
+import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
+import { verificationsJson } from '../../../../access/probes/verification.js';
+import { resultingAccess } from '../../../../access/resulting.js';
+import { type GrantResult, grantAccess, revokeAccess } from '../../../../operations/users/grant.js';
+import type { GrantRequest } from '../../../../operations/users/grant-decisions.js';
+import { type AccessState, readAccessState } from '../../../../operations/users/state.js';
+import { noEndDate } from '../../../../plan/until.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { formatNames, quoteIfNeeded } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { CommandResult, Summary } from '../../result.js';
+import { readWorkspace } from '../plan-file.js';
+import { accessFact, chooseEndDate, hasChanged, summaryWithoutChange } from '../resulting-access.js';
+import { parsePrefixOptions } from '../role/permissions.js';
+
+/** Parses the roles and prefixes to grant or revoke. Fails if there are none. */
+function parseRequest(context: Context, given: Options<'user grant' | 'user revoke'>, verb: string): GrantRequest {
+  const { name: user, roles = [] } = given;
+  const permissions = parsePrefixOptions(context, given);
+  if (permissions.length + roles.length > 0) return { user, roles, permissions };
+  throw usageError(
+    `name a role or a prefix to ${verb}`,
+    `add ROLE, --read PREFIX, --write PREFIX or --readwrite PREFIX; ${command('user show', user)} lists the present ones`,
+  );
+}
+
+const grantJson = ({ user }: GrantRequest, { after, until, difference, verifications }: GrantResult): object => ({
+  name: user,
+  roles: after.facts.store.users.get(user) ?? [],
+  until,
+  access: resultingAccess(after.facts, user).roles,
+  difference,
+  verifications: verificationsJson(verifications),
+});
+
+/** Says which of the requested roles were granted or revoked. Undefined if the user has the same ones as before. */
+function describeRoleChange({ user, roles }: GrantRequest, { before, after }: GrantResult): string | undefined {
+  const holds = ({ facts }: AccessState, role: string): boolean => facts.store.users.get(user)?.includes(role) === true;
+  const changed = [...new Set(roles)].filter((role) => holds(before, role) !== holds(after, role));
+  const [first] = changed;
+  if (first === undefined) return undefined;
+  const named = `the ${changed.length === 1 ? 'role' : 'roles'} ${formatNames(changed)}`;
+  const name = quoteIfNeeded(user);
+  return holds(after, first) ? `granted ${named} to ${name}` : `revoked ${named} from ${name}`;
+}
+
+/**
+ * Builds the summary, which says what the user gains or loses. If that is nothing, the user's roles are listed to show
+ * why.
+ */
+function summarize(request: GrantRequest, result: GrantResult): Summary {
+  const { user } = request;
+  const { after, steps, difference, verifications } = result;
+  const facts = [accessFact(resultingAccess(after.facts, user).roles)];
+  if (!hasChanged(result)) return { ...summaryWithoutChange(result), facts };
+  const roleChange = describeRoleChange(request, result);
+  const lines = describeDifference(difference);
+  const [headline = steps.join('; ') || `changed the end date for ${quoteIfNeeded(user)}`, ...notes] =
+    roleChange === undefined ? lines : [roleChange, ...lines];
+  return { headline, notes, facts: lines.length === 0 ? facts : [], verifications };
+}
+
+function reportChange({ terminal }: Context, request: GrantRequest, result: GrantResult): CommandResult {
+  if (result.difference.length > 0) result.steps.forEach(terminal.detail);
+  warnOfNewEndDates(terminal, result.difference);
+  return { json: () => grantJson(request, result), summary: summarize(request, result) };
+}
+
+export async function userGrantCommand(context: Context, given: Options<'user grant'>): Promise<CommandResult> {
+  const access = parseRequest(context, given, 'grant');
+  const workspace = await readWorkspace(context);
+  const asks = context.terminal.interactive && given.yes !== true && given.until === undefined;
+  const state = asks ? await readAccessState(workspace, [given.name]) : undefined;
+  const present = state && resultingAccess(state.facts, given.name);
+  const request = { ...access, until: await chooseEndDate(context, given, present) };
+  context.terminal.holdMessages();
+  const result = await grantAccess(workspace, request, asks || given.until === noEndDate);
+  return reportChange(context, request, result);
+}
+
+export async function userRevokeCommand(context: Context, given: Options<'user revoke'>): Promise<CommandResult> {
+  const request = parseRequest(context, given, 'revoke');
+  // Revoking both at once is ambiguous: which roles a prefix affects would depend on the order.
+  if (request.permissions.length > 0 && request.roles.length > 0)
+    throw usageError('roles and prefixes are revoked separately', 'run the command once for each');
+  const workspace = await readWorkspace(context);
+  context.terminal.holdMessages();
+  return reportChange(context, request, await revokeAccess(workspace, request));
+}

@@ -1,0 +1,200 @@
+import { keyToLatin1, type LeaseInfo } from '#cluster';
+import { describeDifference } from '../../../../access/difference.js';
+import { formatKey } from '../../../../access/format-keys.js';
+import { enforcementSteps } from '../../../../access/probes/revocations.js';
+import { isRefuted, membersOf, verificationsJson } from '../../../../access/probes/verification.js';
+import { synchronizePortal } from '../../../../access/records/synchronize.js';
+import { needsCaImport } from '../../../../artifacts/missing-ca.js';
+import { withDirLedger } from '../../../../dir/authority.js';
+import type { Workspace } from '../../../../members/workspace.js';
+import { withoutMemberCertificates } from '../../../../operations/adopt/presented.js';
+import {
+  certificatesSharedWithMembers,
+  validUserCertificates,
+} from '../../../../operations/credentials/certificates.js';
+import { reportCrlDistribution } from '../../../../operations/deliver-certificates.js';
+import { describeLease, formatLeaseId } from '../../../../operations/users/leases.js';
+import {
+  checkUserToRemove,
+  removeUser,
+  requireRemovableName,
+  type UserRemoval,
+} from '../../../../operations/users/remove.js';
+import { usersOf } from '../../../../plan/plan.js';
+import { checkEach } from '../../../../util/errors/check-each.js';
+import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.js';
+import { renderHint } from '../../../../util/errors/hints.js';
+import { resumeAfterFailureHint } from '../../../../util/errors/store-hints.js';
+import { formatNames, pluralize } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { printSummary, type Summary } from '../../result.js';
+import { requireConfirmation } from '../confirm.js';
+import { readWorkspace } from '../plan-file.js';
+import { stillWorksAtEnd } from '../revocation.js';
+
+/** Runs `quorate user remove`. A failure of the store or a host is thrown last, so that all certificates are revoked. */
+export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
+  const { terminal } = context;
+  const names = [...new Set(given.names)];
+  await review(context, given, await readWorkspace(context), names);
+
+  const removals: (readonly [name: string, removal: UserRemoval])[] = [];
+  const codes: ExitCode[] = [];
+  for (const name of names) {
+    const workspace = await readWorkspace(context);
+    terminal.holdMessages();
+    const removed = await removeUser(workspace, name);
+    const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
+    removals.push([name, removal]);
+    codes.push(await printRemoval(context, workspace, name, removal));
+  }
+  const users = removals.map(([name, removal]) => removalJson(name, removal));
+  if (given.json === true) terminal.json(users.length === 1 ? { ...users[0] } : { users });
+  requireComplete(removals);
+  const [, last] = removals.at(-1) ?? [];
+  if (last !== undefined) await sayHowToReject(await readWorkspace(context), last);
+  return codes.find((code) => code !== exitCodes.done) ?? exitCodes.done;
+}
+
+async function printRemoval(
+  { terminal }: Context,
+  workspace: Workspace,
+  name: string,
+  removal: UserRemoval,
+): Promise<ExitCode> {
+  await reportCrlDistribution(workspace, removal);
+  detailsOf(name, removal).forEach(terminal.detail);
+  if (removal.leasesError !== undefined) {
+    terminal.warn(`leases of ${name} may remain, but could not be listed: ${removal.leasesError}`);
+    terminal.hint('etcdctl lease list shows all leases');
+  }
+  return printSummary(terminal, describeRemoval(name, removal));
+}
+
+function requireComplete(removals: readonly (readonly [name: string, removal: UserRemoval])[]): void {
+  const left = removals.flatMap(([name, { store }]) => (typeof store === 'string' ? [] : { name, ...store }));
+  const [first] = left;
+  if (first !== undefined) {
+    const who = `${formatNames(left.map(({ name }) => name))} ${left.length === 1 ? 'is' : 'are'}`;
+    const hint = resumeAfterFailureHint(first.isRunning, 'start the cluster');
+    throw new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
+  }
+  // Each upload has the revocations of all earlier removals.
+  const failure = removals.at(-1)?.[1].uploadFailure;
+  if (failure !== undefined) throw failure;
+}
+
+/**
+ * Explains how to make a member load the revocation list. Until it does, the removed user's certificate can still
+ * connect, although it has no access to keys.
+ */
+async function sayHowToReject(workspace: Workspace, { verifications }: UserRemoval): Promise<void> {
+  if (verifications.some(isRefuted)) return;
+  const [member] = membersOf(verifications.filter(({ claim }) => claim === 'certificate-unusable'));
+  if (member !== undefined) workspace.report.hint(renderHint(await enforcementSteps(workspace, member)));
+}
+
+/** Checks all names, says what the removal involves, and asks for confirmation. */
+async function review(
+  context: Context,
+  given: Options<'user remove'>,
+  workspace: Workspace,
+  names: readonly string[],
+): Promise<void> {
+  const { plan, dir, now, report } = workspace;
+  names.forEach(requireRemovableName);
+  const { store } = await synchronizePortal(plan, dir, now());
+  const known = new Set([...usersOf(plan), ...(store?.people ?? [])].map(({ name }) => name));
+  let certificates = 0;
+  await checkEach(names, async (name) => {
+    const count = await countRevocableCertificates(workspace, name);
+    certificates += count;
+    if (known.has(name) || count > 0) return;
+    await checkUserToRemove(workspace, name);
+    report.say(`${name} is not in the plan and has no valid certificate`);
+  });
+  const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
+  const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
+  await requireConfirmation(context, given, `Remove ${names.join(', ')}${revoking}? This can't be undone.`);
+}
+
+async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
+  const { plan, dir, now } = workspace;
+  if (await needsCaImport(plan, dir)) return 0;
+  const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()));
+  return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
+}
+
+const admittedBy = ({ verifications }: UserRemoval): readonly string[] => membersOf(verifications.filter(isRefuted));
+
+const removalJson = (name: string, removal: UserRemoval): object => ({
+  name,
+  revoked: removal.revoked,
+  store: removal.store,
+  kit: removal.kit,
+  leases: removal.leases.map(leaseJson),
+  leasesUnseen: removal.leasesUnseen,
+  leasesError: removal.leasesError,
+  admittedBy: admittedBy(removal),
+  stillWorks: removal.stillWorks,
+  difference: removal.difference,
+  verifications: verificationsJson(removal.verifications),
+});
+
+function headlineOf(name: string, { store, revoked, removedRoles }: UserRemoval): string {
+  const certificates =
+    revoked.length === 0 ? 'no valid certificate was left' : `revoked ${pluralize(revoked.length, 'certificate')}`;
+  if (store === 'not-there') return `the store had no user ${name}; ${certificates}`;
+  if (store !== 'removed') return `removed ${name} from the plan; ${certificates}`;
+  const roles =
+    removedRoles.length === 0
+      ? ''
+      : ` and the ${removedRoles.length === 1 ? 'role' : 'roles'} ${formatNames(removedRoles)}`;
+  return `removed ${name}${roles}; ${certificates}`;
+}
+
+function describeRemoval(name: string, removal: UserRemoval): Summary {
+  const { store, revoked, difference, verifications } = removal;
+  return {
+    headline: headlineOf(name, removal),
+    isDone: store === 'removed' || (store === 'not-there' && revoked.length > 0),
+    notes: [...describeDifference(difference), ...remainsOf(name, removal), ...leaseLines(name, removal)],
+    // Omit the verifications if the store did not respond, because the error that follows reports that.
+    verifications: typeof store === 'string' ? verifications : [],
+  };
+}
+
+function detailsOf(name: string, { revoked, store, kit }: UserRemoval): readonly string[] {
+  return [
+    ...(revoked.length === 0 ? [] : [`revoked ${revoked.join(', ')}`]),
+    ...(store === 'removed' ? [`the tokens of ${name} are invalid`] : []),
+    ...(kit === undefined ? [] : [`moved the client kit to ${kit}; you can delete it`]),
+  ];
+}
+
+/** The ways in which the user may still have access. */
+const remainsOf = (name: string, { stillWorks }: UserRemoval): readonly string[] =>
+  stillWorks.some(({ kind }) => kind === 'password')
+    ? [`the password of ${name} works until the store is reached`]
+    : [];
+
+const leaseJson = ({ id, ttlSeconds, keys }: LeaseInfo) => ({
+  id: formatLeaseId(id),
+  ttlSeconds,
+  keys: keys.map((key) => formatKey(keyToLatin1(key))),
+});
+
+/** The maximum number of leases printed. */
+const leasesShown = 20;
+
+function leaseLines(name: string, { leases, leasesUnseen }: UserRemoval): readonly string[] {
+  const lines = leases.slice(0, leasesShown).map((lease) => `  ${describeLease(lease)}`);
+  if (leases.length > 0)
+    lines.unshift(
+      `leases on keys that ${name} could write, possibly created by other users; etcdctl lease revoke ID deletes one:`,
+    );
+  if (leases.length > leasesShown) lines.push(`  and ${leases.length - leasesShown} more: --json shows all`);
+  if (leasesUnseen > 0) lines.push(`${pluralize(leasesUnseen, 'lease')} not checked: etcdctl lease list`);
+  return lines;
+}

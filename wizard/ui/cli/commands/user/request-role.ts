@@ -1,0 +1,55 @@
+import { resolve } from 'node:path';
+import { readKitPortal } from '../../../../portal/client/renew.js';
+import { requestRole } from '../../../../portal/client/request-role.js';
+import { command, withoutCaller } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { quoteIfNeeded } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import type { CommandResult } from '../../result.js';
+import { formatGrantExpiry, parseUntilOption } from '../until.js';
+
+/** Runs `quorate user request KIT --role ROLE`. */
+export async function requestRoleCommand(
+  { terminal, signal, now }: Context,
+  given: Options<'user request'>,
+): Promise<CommandResult> {
+  const folder = resolve(given.name);
+  const [role, ...more] = given.role ?? [];
+  const { reason = '' } = given;
+  if (
+    role === undefined ||
+    more.length > 0 ||
+    reason.trim() === '' ||
+    (given.out ?? given.key ?? given.keyType) !== undefined
+  )
+    throw usageError(
+      'a request for a role takes one --role, a --reason, and optionally --until',
+      "quorate user request KIT-FOLDER --role ROLE --reason 'what you need it for'",
+    );
+  const portal = await readKitPortal(folder);
+  if (portal === undefined)
+    throw usageError(
+      `${folder} is not a client kit from a portal`,
+      'give the folder that quorate join or the portal created; without such a kit, ask the administrator for the role',
+    );
+  const sent = await requestRole(
+    folder,
+    portal,
+    { role, reason, until: parseUntilOption(given, { now, report: terminal }) ?? '' },
+    signal,
+  );
+  return {
+    json: () => sent,
+    text() {
+      const until = sent.until === undefined ? '' : ` ${formatGrantExpiry(sent.until)}`;
+      terminal.done(`requested the role ${quoteIfNeeded(sent.role)} for ${quoteIfNeeded(sent.name)}${until}`);
+      const contact = sent.contact === undefined ? '' : ` (${quoteIfNeeded(sent.contact)})`;
+      terminal.say(`once an administrator${contact} has approved it, your kit has the role; it needs no renewal`);
+      terminal.next(
+        'to see the decision',
+        withoutCaller(() => command('user renew', terminal.path(folder))),
+      );
+    },
+  };
+}

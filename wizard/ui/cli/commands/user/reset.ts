@@ -1,0 +1,116 @@
+import { join } from 'node:path';
+import { type Verification, verificationsJson } from '../../../../access/probes/verification.js';
+import { synchronizePortal } from '../../../../access/records/synchronize.js';
+import { kitFolder } from '../../../../dir/layout.js';
+import type { Workspace } from '../../../../members/workspace.js';
+import { planRevocation } from '../../../../operations/credentials/certificate-choice.js';
+import { type CertificateSelection, endCredentials } from '../../../../operations/credentials/end.js';
+import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.js';
+import { listRenewable, planRenewal, renewCertificates } from '../../../../operations/upkeep/renew.js';
+import { requireUser } from '../../../../operations/users/refusals.js';
+import { rootUserAndRole } from '../../../../plan/plan.js';
+import { type ExitCode, WizardError } from '../../../../util/errors/errors.js';
+import { command } from '../../../../util/errors/hints.js';
+import { usageError } from '../../../../util/errors/usage.js';
+import { pluralize } from '../../../../util/format.js';
+import type { Options } from '../../catalogue/options.js';
+import type { Context } from '../../command.js';
+import { refusePendingKeyTypes } from '../cert/pending-edits.js';
+import { requireConfirmation } from '../confirm.js';
+import { readWorkspace } from '../plan-file.js';
+import { concludeRevocation } from '../revocation.js';
+
+/** How a user gets a new certificate. */
+type Way = 'kit' | 'invitation' | 'sign-in' | 'request';
+
+async function findWay({ plan, dir, now }: Workspace, name: string): Promise<Way> {
+  if (name === rootUserAndRole)
+    throw usageError('Quorate signs in as root, so its new kit has to come first', [
+      {
+        text: 'for a new key; it then names the certificates to revoke',
+        command: ['cert', 'renew', name, '--new-key'],
+      },
+    ]);
+  const owner = ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).get(name);
+  if (owner !== undefined) return owner === 'sign-in' ? 'sign-in' : 'invitation';
+  const { key } = requireUser(plan, name);
+  if (key === undefined) return 'kit';
+  return key === 'portal' ? 'invitation' : 'request';
+}
+
+/** Selects all of the user's certificates. An invited user may have none yet. */
+async function selectCertificates(workspace: Workspace, name: string, way: Way): Promise<CertificateSelection> {
+  const reason = 'key-compromise';
+  try {
+    return (await planRevocation(workspace, [name], reason)).selection;
+  } catch (error) {
+    if (way !== 'invitation' || !(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
+    return { kind: 'certificates', entries: [], reason };
+  }
+}
+
+/** The user's new way in. */
+interface Replacement {
+  readonly json?: object;
+  readonly verifications?: readonly Verification[];
+  /** Tells the administrator what to send. */
+  print(): void | Promise<void>;
+}
+
+type Replacer = (context: Context, workspace: Workspace, name: string) => Promise<Replacement>;
+
+const replacers: Readonly<Record<Way, Replacer>> = {
+  async kit({ terminal, dir }, workspace, name) {
+    const planned = await planRenewal(workspace, await listRenewable(workspace), {
+      names: [name],
+      all: false,
+      newKey: true,
+    });
+    const { verifications } = await renewCertificates(workspace, planned, undefined);
+    const kit = join(dir, kitFolder(name));
+    const print = (): void => {
+      terminal.resultForScripts(kit);
+      terminal.next(`send the new kit to ${name}`, command('user export', name, '--out', `${name}.tar.gz`));
+    };
+    return { json: { kit }, verifications, print };
+  },
+  async invitation(context, _, name) {
+    const { inviteCommand } = await import('../portal/invite.js');
+    const { json, text } = await inviteCommand(context, { name, yes: true });
+    return { json: { invitation: json?.() }, print: async () => text?.() };
+  },
+  'sign-in': async ({ terminal }, _, name) => ({
+    print: () => terminal.next(`${name} gets a new kit by signing in at the portal`),
+  }),
+  request: async ({ terminal }, _, name) => ({
+    print: () => terminal.next(`${name} has to send you a request for a new key`, `quorate user request ${name}`),
+  }),
+};
+
+/** Runs `quorate user reset`. The revocation comes first, so that it holds even if no new kit can be issued. */
+export async function userResetCommand(context: Context, given: Options<'user reset'>): Promise<ExitCode> {
+  const { terminal } = context;
+  const { name } = given;
+  const workspace = await readWorkspace(context);
+  const way = await findWay(workspace, name);
+  if (way === 'kit') await refusePendingKeyTypes(workspace);
+  const selection = await selectCertificates(workspace, name, way);
+  const question = `Revoke all certificates and any password in the kits of ${name}? This can't be undone.`;
+  await requireConfirmation(context, given, question, 'nothing was revoked');
+  terminal.holdMessages();
+  const ended = await endCredentials(workspace, selection);
+  return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
+    const replacement = await replacers[way](context, workspace, name);
+    const all = [...verifications, ...(replacement.verifications ?? [])];
+    if (given.json !== true) await replacement.print();
+    else
+      terminal.json({
+        name,
+        revoked: ended.result,
+        ...replacement.json,
+        stillWorks,
+        verifications: verificationsJson(all),
+      });
+    return { headline: `reset ${name}; revoked ${pluralize(ended.result.length, 'certificate')}`, verifications: all };
+  });
+}

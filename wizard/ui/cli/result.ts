@@ -1,0 +1,66 @@
+// What a command returns, and how it is printed.
+
+import { isRefuted, membersOf, reportVerifications, type Verification } from '../../access/probes/verification.js';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
+import type { GlobalOptions, jsonOption } from './command.js';
+import type { Outcome } from './layout.js';
+import type { OptionValues } from './option-types.js';
+import type { Terminal } from './terminal.js';
+
+/** What a command returns. The dispatcher prints it with `printResult`, in the order of these fields. */
+export interface CommandResult {
+  /** Builds the value to print with `--json`. */
+  readonly json?: () => object;
+  /** Prints the result for people. It is not called with `--json`. */
+  readonly text?: () => void | Promise<void>;
+  /** Goes to stderr, also with `--json`. */
+  readonly summary?: Summary;
+  /** The last lines on stderr, also with `--json`. */
+  readonly footer?: readonly string[];
+  /** By default, the command fails only if a verification of its summary was refuted. */
+  readonly exitCode?: ExitCode;
+}
+
+/** What a command has done: a headline, what the user needs to know, and then the warnings. */
+export interface Summary extends Outcome {
+  readonly verifications?: readonly Verification[];
+}
+
+/**
+ * Returns a suffix for the headline that names the members at which every verification succeeded. Empty if any
+ * verification was refuted, or one could not be made for the cluster as a whole.
+ */
+function describeVerification(verifications: readonly Verification[]): string {
+  const unconfirmed = verifications.filter(({ outcome }) => outcome !== 'confirmed');
+  if (unconfirmed.some((each) => isRefuted(each) || each.member === undefined)) return '';
+  const members = membersOf(verifications).filter((member) => !membersOf(unconfirmed).includes(member));
+  return members.length === 0 ? '' : ` (verified at ${members.join(', ')})`;
+}
+
+/** Prints a summary, with the messages that were held. Returns exit code 1 if a verification was refuted. */
+export function printSummary(terminal: Terminal, { verifications = [], ...outcome }: Summary): ExitCode {
+  terminal.holdMessages();
+  const code = reportVerifications(terminal, verifications, terminal.detail);
+  terminal.conclude({
+    ...outcome,
+    headline: outcome.headline + describeVerification(verifications),
+    isDone: outcome.isDone !== false && !verifications.some(isRefuted),
+  });
+  return code;
+}
+
+/**
+ * Prints a result as text or JSON, and returns its exit code. A command calls this itself only if it continues after
+ * its result, for example with a question.
+ */
+export async function printResult(
+  terminal: Terminal,
+  given: GlobalOptions & OptionValues<keyof typeof jsonOption>,
+  { json, text, summary, footer = [], exitCode }: CommandResult,
+): Promise<ExitCode> {
+  if (given.json !== true) await text?.();
+  else if (json !== undefined) terminal.json(json());
+  const verified = summary === undefined ? exitCodes.done : printSummary(terminal, summary);
+  for (const line of footer) terminal.say(line);
+  return exitCode ?? verified;
+}

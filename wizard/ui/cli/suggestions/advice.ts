@@ -1,0 +1,169 @@
+// What to do instead of a command or option that Quorate does not have. Add a row only if the user's next guess could
+// do damage, or if --help can't give the answer. Suggest a destructive command only if the typed one was destructive.
+
+import { join } from 'node:path';
+import { membersFolder } from '../../../dir/layout.js';
+import { manualPath } from '../../../version.js';
+import { passwordVariable } from '../given-secrets.js';
+import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.js';
+import { type Advice, editPlanStep, step, withFlag } from './situation.js';
+
+const run =
+  (text: string, words: string): Advice =>
+  () => [step(text, words)];
+
+const edit =
+  (change: string): Advice =>
+  (situation) => [editPlanStep(situation, change)];
+
+const say =
+  (text: string): Advice =>
+  () => [{ text }];
+
+/** Creates advice whose command ends with the value that the user gave to `flag`. */
+const withValue =
+  (text: string, words: string, flag: string): Advice =>
+  ({ value }) => [step(text, words, value(flag) ?? 'NAME')];
+
+const replaceCa: Advice = ({ value }) => [
+  step(
+    "to replace the CA and all certificates, which can't be undone",
+    'cert rotate-ca --cert',
+    value('--ca-cert') ?? 'FILE',
+    ...withFlag('--key', value('--ca-key')),
+  ),
+];
+
+const useFilesOnly: Advice = ({ cluster: { plan } }) =>
+  plan?.cluster.filesOnly === true
+    ? [{ text: 'omit it: the plan already has cluster.filesOnly' }]
+    : [step('to stop using SSH for these hosts', 'apply --set cluster.filesOnly=true')];
+
+const moveData: Advice = () => [
+  step('a cluster keeps its name, engine and run mode. To move its data to a new one, begin with', 'snapshot save'),
+  { text: `the steps are in ${manualPath('how-to/restore')}` },
+];
+
+/**
+ * Advises revoking and then renewing with a new key. A renewal alone keeps the key, and the old certificate stays
+ * valid.
+ */
+const replaceKey: Advice = ({ operands: [name = 'NAME'] }) => [
+  step('first revoke the present certificates, permanently', 'cert revoke', name),
+  step('for a new key and certificate', 'cert renew --new-key', name),
+];
+
+/** Creates advice for a signing request, whose file is the value of one of `flags`, or else the first argument. */
+const approveRequest =
+  (...flags: readonly string[]): Advice =>
+  ({ operands, value }) => {
+    const file = (flags.length === 0 ? operands[0] : value(...flags)) ?? 'FILE';
+    return [step("to sign a user's request", 'user approve', file, '--role', value('--role') ?? 'ROLE')];
+  };
+
+const findUnits: Advice = ({ cluster: { mode }, dir }) => {
+  if (mode === 'none') return [step('to write certificates and systemd units for hosts', 'init HOST --files-only')];
+  if (mode === 'systemd' || mode === 'deployed') return [{ text: `the units are in ${join(dir, membersFolder)}` }];
+  return [{ text: `this cluster does not run on systemd; ${manualPath('guide/files')} creates a new one that does` }];
+};
+
+const writeInstallers: Advice = ({ cluster: { mode } }) =>
+  ['systemd', 'static-pod', 'deployed'].includes(mode)
+    ? [step('to write an installer for each host', 'deploy --script FOLDER')]
+    : [
+        step(
+          'installers are for a cluster on servers; to create one, with another --dir',
+          'init HOST --files-only --installers',
+        ),
+      ];
+
+/** `get users` lists the users in kubectl, and reads a key in etcdctl. */
+const listOrGet =
+  (group: string): Advice =>
+  () => [step(`for the ${group}s`, `${group} list`), step(`for the key "${group}s"`, `kv get ${group}s`)];
+
+/**
+ * Each row pairs what was typed with its advice. What was typed is one of:
+ * - the first words of an unknown command; the longest match wins
+ * - an unknown option, after its command or group
+ * - a command and `…`, for too many or too few arguments
+ */
+const rows: readonly (readonly [typed: string, advice: Advice])[] = [
+  // The answer depends on who runs the members.
+  ['start, member start', start],
+  ['stop, shutdown, member stop', stop],
+  [
+    'destroy, delete cluster, teardown, uninstall, undeploy, purge, apply --destroy, down --volumes, down --purge',
+    destroy,
+  ],
+  ['upgrade, member upgrade', upgrade],
+  ['member add --peer-urls', addMember],
+
+  // Without the option, the command would do more than was meant, or something else.
+  ['apply --dry-run, apply --check', run('to see what apply would do', 'plan')],
+  ['apply …, apply -f, apply --file, apply --answers, config, set', edit('make the change')],
+  ['init --from-snapshot, init --restore', run('once the new cluster runs', 'snapshot restore FILE')],
+  ['user --ttl, user --expires, user add --days, user approve --days', say("--until 30d ends the user's access")],
+  ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
+  ['cert renew --revoke, cert renew --revoke-old', replaceKey],
+  ['cert renew --san', withValue("to add a name to the members' certificates", 'apply --san', '--san')],
+
+  // Options of `init` that don't correspond to a single plan field once the cluster runs.
+  ['apply --port', movePorts],
+  ['apply --members', resize],
+  ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
+  ['apply --ca-cert, apply --ca-key', replaceCa],
+  ['apply --files-only', useFilesOnly],
+  ['apply --installers, apply --arch', writeInstallers],
+  ['apply --name, apply --engine, apply --static-pods', moveData],
+
+  // The user might guess a similar command that can't be undone.
+  ['member update, member edit, member move', edit("change the member's host, ports or addresses")],
+  ['revoke, user disable, user lock', run('to take a role, and keep the certificates', 'user revoke USER ROLE')],
+  ['rotate, cert rotate, cert rekey, user rotate', run('for a new key and certificate', 'cert renew --new-key NAME')],
+  ['ca rotate, rotate-ca', run("to replace the CA and all certificates, which can't be undone", 'cert rotate-ca')],
+  [
+    'undelete, kv undelete',
+    run('to put only deleted keys back from a backup', 'snapshot restore FILE --prefix PREFIX'),
+  ],
+  ['alarm disarm, repair', run('to see the cause, and the steps that would repair it', 'recover --dry-run')],
+
+  // A signing request is approved as a user.
+  ['cert sign, sign, user sign, cert approve, approve', approveRequest()],
+  ['user add --request, cert issue --csr', approveRequest('--csr', '--request')],
+
+  // These are options of another command.
+  ['user extend', run('to move an end date', 'user grant USER ROLE --until DATE')],
+  ['user import', run('to add the users of a spreadsheet', 'user add --from FILE')],
+  ['config set', run('to change a setting', 'apply --set NAME=VALUE')],
+  ['cert add-san', run("to add a name to the members' certificates", 'apply --san NAME')],
+  ['generate, systemd', findUnits],
+  ['role add --prefix, role add --permission', run('for all keys with a prefix', 'role add ROLE --readwrite PREFIX')],
+
+  ['init --hosts, init --servers', run('the hosts are arguments', 'init HOST…')],
+  ['init --nodes', withValue('for the number of members', 'init --members', '--nodes')],
+  ['check, diagnose', run('to find problems', 'doctor')],
+  ['backup', run('to save a backup', 'snapshot save')],
+  ['reboot', run('to restart the members, but not their hosts', 'restart')],
+
+  // etcdctl does these differently.
+  ['auth enable', run("to enable auth with the plan's users and roles", 'bootstrap')],
+  ['auth status', run('to check the cluster, with an error if auth is disabled', 'doctor')],
+  ['auth disable', run('Quorate keeps auth enabled; for why a request is denied', 'access explain USER KEY')],
+  [
+    'role grant-permission, role grant --prefix, role grant …',
+    run('to add access to all keys with a prefix', 'role grant ROLE --read PREFIX'),
+  ],
+  ['get users', listOrGet('user')],
+  ['get roles', listOrGet('role')],
+  ['get members', listOrGet('member')],
+  // With two arguments, as in `del role shop`, `kv del` would delete a range.
+  ['del', run('to delete a key', 'kv del KEY')],
+  ['kv list, get keys', run('to list keys', 'kv get --as root --keys-only --prefix PREFIX')],
+  ['txn, lease, lock, elect, move-leader, kv --lease, kv --ttl', say("use etcdctl, after loading a kit's NAME.env")],
+  ['kv --password', say(`the password of --user is read from ${passwordVariable}`)],
+];
+
+export const adviceTable: ReadonlyMap<string, Advice> = new Map(
+  rows.flatMap(([typed, advice]) => typed.split(', ').map((each) => [each, advice] as const)),
+);

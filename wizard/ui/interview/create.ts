@@ -1,0 +1,107 @@
+// Writes the plan of `quorate init`, and the files that follow from it.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { publicMode, writeNewFile } from '#pki';
+import { computePendingSteps } from '../../artifacts/apply.js';
+import { fitPlanToCa } from '../../certificates/ca.js';
+import { planFile } from '../../dir/layout.js';
+import { withLock } from '../../dir/lock.js';
+import { openWorkspace } from '../../members/workspace.js';
+import { checkEdits } from '../../operations/apply/apply.js';
+import { needsOnlyFiles } from '../../operations/apply/idle.js';
+import { applyPlan } from '../../operations/apply/phases.js';
+import { findRefusedInputs } from '../../operations/edits/inputs.js';
+import { throwRefusals } from '../../operations/edits/refusals.js';
+import type { Plan } from '../../plan/plan.js';
+import { printNewPlan, printPlan } from '../../plan/print.js';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
+import { command } from '../../util/errors/hints.js';
+import { beginWork } from '../../util/errors/work.js';
+import type { Context } from '../cli/command.js';
+import { formatApplySteps } from '../cli/commands/apply.js';
+import { revocationPrompt } from '../cli/commands/confirm.js';
+import { findPlan, readWorkspace, withEditedPlan } from '../cli/commands/plan-file.js';
+import { warnIfNodeOutdated } from '../cli/node-release.js';
+
+/**
+ * Creates the error for a plan in DIR that differs from the requested plan.
+ * @param answers - The source of the requested plan, as the message names it, such as "your answers".
+ */
+export function planDiffers(dir: string, answers: string): WizardError {
+  const path = join(dir, planFile);
+  const hint = `choose another --dir; to change this cluster, edit ${path} and run ${command('apply')}, which also takes --set, --san and --listen`;
+  return new WizardError('plan-differs', `${path} already exists and differs from ${answers}`, { hint });
+}
+
+export const nothingWritten = (): WizardError =>
+  new WizardError('cancelled', 'cancelled: nothing was written', { hint: `${command('init')} asks again` });
+
+/**
+ * Rejects a plan whose files can't be created, for example because an input file is missing or the CA in DIR may not
+ * sign one of its names.
+ */
+export async function refuseUnusableInputs(context: Context, chosen: Plan): Promise<void> {
+  const plan = await fitPlanToCa(context.dir, chosen);
+  const steps = await computePendingSteps(plan, context.dir, context.now());
+  throwRefusals(await findRefusedInputs(openWorkspace(context, plan), steps));
+}
+
+/** Prints the plan and the steps that would create its files, for `--dry-run`. */
+export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {
+  terminal.result(printPlan(plan).trimEnd());
+  for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
+  return exitCodes.done;
+}
+
+interface FolderOptions {
+  /** False if DIR had this plan already. */
+  readonly isNew: boolean;
+  /** Whether `--yes` was given. */
+  readonly yes?: boolean | undefined;
+  readonly passwords?: ReadonlyMap<string, string>;
+}
+
+/**
+ * Writes the plan to DIR, unless DIR has one already, and creates the plan's files. Messages are held back until the
+ * caller prints its result.
+ * @returns The plan that is now in DIR.
+ */
+export async function writeFolder(
+  context: Context,
+  chosen: Plan,
+  { isNew, yes, passwords = new Map() }: FolderOptions,
+): Promise<Plan> {
+  const { terminal, dir, signal, now } = context;
+  terminal.holdMessages();
+  if (isNew) warnIfNodeOutdated(terminal, now());
+  const { driver } = openWorkspace(context, chosen).runtime;
+  if (isNew) await driver.requireNoOtherInstallation?.(dir);
+  await driver.checkNewCluster?.(context);
+  const plan = await withLock(dir, { command: 'init', signal }, async () => {
+    // Another command may have written or changed the plan since this one looked for it.
+    const found = await findPlan(context);
+    const fitted = await fitPlanToCa(dir, chosen);
+    if (found === undefined) {
+      await writeNewFile(join(dir, planFile), printNewPlan(fitted), publicMode);
+      beginWork();
+    } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
+    const workspace = await readWorkspace(await withEditedPlan(context));
+    if (!(await needsOnlyFiles(workspace)))
+      throw new WizardError('plan-differs', 'the plan may have edits that the cluster lacks', {
+        hint: [{ text: 'to review and apply them', command: ['apply'] }],
+      });
+    const revoke = await checkEdits(workspace);
+    if (revoke.length > 0) await revocationPrompt(context, { yes })(revoke);
+    return (await applyPlan(workspace, { parts: ['files'], revoke, passwords, endsWithFiles: true })).workspace.plan;
+  });
+  return plan;
+}
+
+/** Describes the work of `writeFolder`. */
+export const describeFolder = ({ terminal, dir }: Context, isNew: boolean): string =>
+  isNew ? `created the folder ${terminal.path(dir)}` : `the files in ${terminal.path(dir)} match the plan`;
+
+/** Reports the work of `writeFolder`, before a result that is about running members. */
+export const announceFolder = (context: Context, isNew: boolean): void =>
+  context.terminal.say(describeFolder(context, isNew));

@@ -1,0 +1,61 @@
+// Compares the arguments of `quorate init` with the plan that DIR has already.
+
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { authorityFiles, readCertificates } from '#pki';
+import { pkiFolder } from '../../dir/layout.js';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
+import { applicationOf } from '../../plan/applications.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
+import { parseServerList } from '../../plan/server-list.js';
+import type { Context } from '../cli/command.js';
+import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
+import type { Answers } from '../cli/prompts/question.js';
+import { planDiffers } from './create.js';
+import { answersFromOptions, applyEditOptions, type InitOptions } from './given-answers.js';
+
+function matchesAnswers(plan: Plan, answers: Answers): boolean {
+  const [first] = plan.members;
+  const planned = {
+    run: isFilesOnly(plan) ? 'files' : plan.cluster.run,
+    format: plan.cluster.run,
+    count: String(plan.members.length),
+    cluster: plan.cluster.name,
+    engine: plan.cluster.engine,
+    purpose: applicationOf(plan) ?? 'app',
+    listen: first?.listen ?? first?.host,
+    port: String(first?.clientPort),
+  };
+  return Object.entries(planned).every(([id, value]) => (answers[id] ?? value) === value);
+}
+
+function matchesServers({ cluster, members }: Plan, { servers, run = 'local' }: Answers): boolean {
+  if (servers === undefined) return cluster.run === run && (run === 'local' || run === 'statefulset');
+  const typed = parseServerList(String(servers)).servers;
+  return (
+    typed.length === members.length &&
+    typed.every(({ destination, name }) =>
+      members
+        .filter((member) => name === undefined || member.name === name)
+        .some(({ host, ssh = host, local }) => ssh === destination || (local && isOwnHost(destination))),
+    )
+  );
+}
+
+async function matchesCa(context: Context, { caCert, caKey }: InitOptions): Promise<boolean> {
+  if (caCert === undefined) return true;
+  const { certificates } = await readSuppliedCa(context, caCert, { key: caKey });
+  const [present] = await readCertificates(join(context.dir, pkiFolder, authorityFiles.certificate)).catch(() => []);
+  return certificates[0].pem === present?.pem;
+}
+
+/** Fails if the arguments differ from the existing plan, because `init` never changes a plan. */
+export async function requireSamePlan(context: Context, given: InitOptions, plan: Plan): Promise<void> {
+  const answers = answersFromOptions(given);
+  const isSame =
+    matchesAnswers(plan, answers) &&
+    matchesServers(plan, answers) &&
+    isDeepStrictEqual(applyEditOptions(plan, given).plan, plan) &&
+    (await matchesCa(context, given));
+  if (!isSame) throw planDiffers(context.dir, 'these arguments');
+}

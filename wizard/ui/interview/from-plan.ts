@@ -1,0 +1,118 @@
+// Runs `quorate init` with a plan that needs no questions: the plan from --answers, the plan in DIR, or the default.
+
+import { join } from 'node:path';
+import { decodeText, maxTextSize, type PkiError, readText } from '#pki';
+import { computePendingSteps, stepSummary } from '../../artifacts/apply.js';
+import { fitPlanToCa } from '../../certificates/ca.js';
+import { readDirKeyType } from '../../dir/key-type.js';
+import { planFile } from '../../dir/layout.js';
+import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.js';
+import { openWorkspace } from '../../members/workspace.js';
+import { printPendingAccess } from '../../operations/credentials/pending-access.js';
+import { createsAuthority } from '../../operations/plan-files.js';
+import { listEditedFields } from '../../plan/differences.js';
+import { type ParsedPlan, parsePlanText } from '../../plan/parse.js';
+import { defaultPlan, type Plan } from '../../plan/plan.js';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
+import { pluralize } from '../../util/format.js';
+import { readAtMost } from '../../util/input.js';
+import type { Context } from '../cli/command.js';
+import { exampleCommandLines } from '../cli/commands/next-lines.js';
+import { confirm } from '../cli/prompts/ask.js';
+import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
+import { printPlanFinding } from '../cli/report.js';
+import {
+  announceFolder,
+  nothingWritten,
+  planDiffers,
+  previewFolder,
+  refuseUnusableInputs,
+  writeFolder,
+} from './create.js';
+import { applyEditOptions, hasEditOptions, type InitOptions } from './given-answers.js';
+import { installOnServers, startOnThisMachine } from './install.js';
+import { summarizePlan } from './questions/summary.js';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
+
+const stdin = '-';
+
+async function readStdin(): Promise<string> {
+  const tooLarge = (): Error => new Error(`stdin is too large: at most ${maxTextSize} bytes are read`);
+  return decodeText(await readAtMost(process.stdin, maxTextSize, tooLarge), 'stdin');
+}
+
+/** Reads and parses the plan file that `--answers` names, or stdin for `-`. */
+async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
+  const text = await (file === stdin ? readStdin() : readText(file)).catch((cause: PkiError) => {
+    const { message, hint = 'check the path' } = cause;
+    throw new WizardError('files-refused', `the answers can't be read: ${message}`, { hint, cause });
+  });
+  return parsePlanText(text, file === stdin ? 'stdin' : file, await readDirKeyType(dir));
+}
+
+/**
+ * Selects the plan from `--answers`, the existing plan, or the default plan, in that order. Only the default plan is
+ * moved to free ports, because an existing cluster's ports may be in use by its own members.
+ */
+async function choosePlan({ terminal, dir }: Context, given: InitOptions, existing: Plan | undefined): Promise<Plan> {
+  const file = given.answers;
+  if (file === undefined) {
+    if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
+    return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
+  }
+  const read = await readAnswersFile(file, dir);
+  const { plan: answered, warnings } = hasEditOptions(given) ? applyEditOptions(read.plan, given) : read;
+  const plan = await fitPlanToCa(dir, answered);
+  for (const warning of warnings) printPlanFinding(terminal, warning);
+  if (existing !== undefined && listEditedFields(existing, plan).length > 0)
+    throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);
+  if (existing === undefined && runsLocally(plan)) await checkPorts(plan.members);
+  return plan;
+}
+
+/** Asks for confirmation if any files have to be written, and throws `cancelled` if the user declines. */
+async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promise<void> {
+  const { terminal, dir, now, passphrases } = context;
+  const steps = await computePendingSteps(plan, dir, now());
+  if (steps.length === 0) return;
+  if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await passphrases.forNew();
+  if (!isNew) terminal.say(stepSummary(steps));
+  const start = runsLocally(plan) ? ' and start it' : '';
+  if (!(await confirm(`${isNew ? 'Create it in' : 'Apply this to'} ${dir}${start}?`))) throw nothingWritten();
+}
+
+/** Prints example commands. Scripts get these on stdout even if the plan has an application with its own settings. */
+async function printExampleCommands(context: Context, plan: Plan): Promise<void> {
+  context.terminal.snippet(await exampleCommandLines(plan, context), 'Connect');
+}
+
+export async function initFromPlan(
+  context: Context,
+  given: InitOptions,
+  existing: Plan | undefined,
+  asks: boolean,
+): Promise<ExitCode> {
+  const { terminal, passphrases } = context;
+  const isNew = existing === undefined;
+  const chosen = await choosePlan(context, given, existing);
+  if (isNew && hasEditOptions(given)) await refuseUnusableInputs(context, chosen);
+  const installers = await prepareInstallers(context, given, chosen);
+  if (given.dryRun === true) return previewFolder(context, chosen);
+  if (isNew) terminal.facts(summarizePlan(chosen));
+  if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
+  if (asks) await confirmPlan(context, chosen, isNew);
+  const plan = await writeFolder(context, chosen, { isNew, yes: given.yes });
+  if (runsLocally(plan)) {
+    announceFolder(context, isNew);
+    await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });
+    return exitCodes.done;
+  }
+  if (!isNew) await printPendingAccess(openWorkspace(context, plan));
+  const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
+  if (asks && canDeployOverSsh(plan) && (await confirm(question))) {
+    announceFolder(context, isNew);
+    return installOnServers(context, plan, [], asks);
+  }
+  await concludeWrittenFiles(context, plan, { isNew, installers });
+  return exitCodes.done;
+}

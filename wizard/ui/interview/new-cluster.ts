@@ -1,0 +1,93 @@
+// `quorate init` with the wizard's questions, or with answers from the command line.
+
+import { waitOptions } from '../../dir/session.js';
+import { installEtcdTools } from '../../members/engine/etcd-tools.js';
+import { releaseWords } from '../../members/packaging/release.js';
+import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.js';
+import { isFilesOnly, type Plan } from '../../plan/plan.js';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
+import { parseReleaseOptions } from '../cli/catalogue/options.js';
+import type { Context } from '../cli/command.js';
+import { runsLocally } from '../cli/prompts/offers.js';
+import { missingLocalEtcd } from './checks.js';
+import { interviewForSetup } from './conversation.js';
+import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
+import { requireSamePlan } from './existing-plan.js';
+import type { InitOptions } from './given-answers.js';
+import { installOnServers, startOnThisMachine } from './install.js';
+import { checkPortalPort } from './local-checks.js';
+import { importChosenCa } from './own-ca.js';
+import type { Setup } from './setup.js';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
+
+/** Asks for everything, including the passphrase of the CA key, before anything is written. */
+async function decide(context: Context, given: InitOptions, asks: boolean): Promise<Setup | ExitCode> {
+  const { passphrases, signal } = context;
+  try {
+    const setup = await interviewForSetup(context, given, asks);
+    if (typeof setup === 'number' || given.dryRun === true) return setup;
+    if (!setup.encryptsCa) passphrases.stopAskingForNew();
+    await passphrases.forNew();
+    return setup;
+  } catch (error) {
+    throw signal.aborted || (error instanceof WizardError && error.code === 'cancelled') ? nothingWritten() : error;
+  }
+}
+
+/**
+ * Checks the ports again, because another process may have taken one since the interview. Members move to free ports
+ * unless the user chose theirs.
+ */
+async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setup): Promise<Plan> {
+  await checkPortalPort(plan);
+  if (!hasChosenPorts) return withFreePorts(plan, probePort, terminal.say);
+  await checkPorts(plan.members);
+  return plan;
+}
+
+export async function setUpNewCluster(context: Context, given: InitOptions, asks: boolean): Promise<ExitCode> {
+  const setup = await decide(context, given, asks);
+  if (typeof setup === 'number') return setup;
+  const { passwords, release, installers, starts } = setup;
+  const chosen = runsLocally(setup.plan) ? await settlePorts(context, setup) : setup.plan;
+  await refuseUnusableInputs(context, chosen);
+  if (given.dryRun === true) return previewFolder(context, chosen);
+  const etcd = await missingLocalEtcd(chosen, release);
+  if (etcd !== undefined)
+    context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
+  if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
+  const plan = await writeFolder(context, chosen, { isNew: true, passwords });
+  if (starts) announceFolder(context, true);
+  if (!starts) await concludeWrittenFiles(context, plan, { isNew: true, release, installers });
+  else if (runsLocally(plan))
+    await startOnThisMachine(context, plan, {
+      portal: setup.startsPortal ? plan.portal : undefined,
+      firstAdded: setup.firstAdded,
+    });
+  else return installOnServers(context, plan, ['--yes', ...releaseWords(release)], asks, setup.firstAdded);
+  return exitCodes.done;
+}
+
+/** Continues an interrupted setup when `init` is run again with the same arguments. */
+export async function resumeSetup(context: Context, given: InitOptions, plan: Plan, asks: boolean): Promise<ExitCode> {
+  await requireSamePlan(context, given, plan);
+  if (given.dryRun === true) return previewFolder(context, plan);
+  context.passphrases.stopAskingForNew();
+  const installers = await prepareInstallers(context, given, plan);
+  await writeFolder(context, plan, { isNew: false, yes: given.yes });
+  if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') {
+    await concludeWrittenFiles(context, plan, { isNew: false, installers });
+    return exitCodes.done;
+  }
+  announceFolder(context, false);
+  if (runsLocally(plan))
+    await startOnThisMachine(context, plan, { portal: given.listen === undefined ? undefined : plan.portal });
+  else
+    return installOnServers(
+      context,
+      plan,
+      [...(asks ? [] : ['--yes']), ...releaseWords(parseReleaseOptions(given))],
+      asks,
+    );
+  return exitCodes.done;
+}

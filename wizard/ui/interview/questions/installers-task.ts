@@ -1,0 +1,67 @@
+// The menu's task that writes the installers, for clusters whose files the user copies.
+
+import { join } from 'node:path';
+import { membersFolder } from '../../../dir/layout.js';
+import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.js';
+import { defaultNodeVersion } from '../../../members/packaging/node-versions.js';
+import { checkOwnNode } from '../../../members/packaging/own-platform.js';
+import { ownArchitecture } from '../../../members/packaging/platform.js';
+import { writeInstallersWords } from '../../../members/runtime/installer-hints.js';
+import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../../plan/plan.js';
+import type { Answers, Question } from '../../cli/prompts/question.js';
+import { releaseFromAnswers } from './answers.js';
+import {
+  chosenProcessor,
+  etcdDownloadChoice,
+  etcdFileChoice,
+  etcdFileQuestion,
+  etcdInstalledChoice,
+  etcdSourceQuestion,
+  nodeChoices,
+  nodeFileQuestions,
+  nodeSourceQuestion,
+  processorQuestion,
+} from './engine-source.js';
+import { installsQuorate } from './installer-questions.js';
+import type { MenuTask } from './task.js';
+
+const installedChoice = etcdInstalledChoice(
+  'in /usr/local/bin or /usr/bin; for another path, first set cluster.etcdPath in the plan',
+);
+
+function etcdQuestions(plan: Plan, { etcdSource }: Answers): readonly Question[] {
+  const { engine, run } = plan.cluster;
+  if (engine !== 'etcd' || run !== 'systemd' || plannedEtcdPath(plan) !== undefined) return [];
+  const planned = plannedEtcdVersion(plan);
+  const choices = [
+    etcdDownloadChoice(planned ?? defaultEtcdVersion),
+    ...(planned === undefined ? [installedChoice] : []),
+    etcdFileChoice,
+  ];
+  return [etcdSourceQuestion(choices), ...(etcdSource === 'file' ? [etcdFileQuestion] : [])];
+}
+
+function nodeQuestions(plan: Plan, answers: Answers): readonly Question[] {
+  if (!installsQuorate(plan)) return [];
+  const obstacle = checkOwnNode(chosenProcessor(answers) ?? ownArchitecture());
+  return [nodeSourceQuestion(nodeChoices(obstacle)), ...nodeFileQuestions(answers)];
+}
+
+export function installersTask(plan: Plan, dir: string): MenuTask {
+  return {
+    id: 'installers',
+    label: 'write the installers',
+    description: 'one script for each host, to run there as root',
+    questions: [processorQuestion()],
+    followUps: (answers) => [...etcdQuestions(plan, answers), ...nodeQuestions(plan, answers)],
+    confirmation: 'not needed',
+    command(answers) {
+      const versions = {
+        ...(answers.etcdSource !== undefined && plannedEtcdVersion(plan) === undefined && { etcd: defaultEtcdVersion }),
+        ...(answers.nodeSource !== undefined && { node: defaultNodeVersion }),
+      };
+      const release = releaseFromAnswers({ ...versions, ...answers });
+      return writeInstallersWords(join(dir, membersFolder), { ...release, architecture: chosenProcessor(answers) });
+    },
+  };
+}

@@ -1,0 +1,85 @@
+import { formatUserAccess } from '../../../access/format-access.js';
+import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
+import { runtimeFor } from '../../../members/runtime/runtimes.js';
+import {
+  backupSettings,
+  type EngineName,
+  hasHostUpkeep,
+  isFilesOnly,
+  type Member,
+  type Plan,
+  quorumSize,
+  type RunMode,
+} from '../../../plan/plan.js';
+import { pluralize } from '../../../util/format.js';
+import type { Fact } from '../../cli/layout.js';
+import { printMemberLine } from '../../cli/prompts/member-line.js';
+
+export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
+
+const runModeNames: Readonly<Record<RunMode, string>> = {
+  local: 'on this machine',
+  systemd: 'with systemd',
+  'static-pod': 'as static pods',
+  statefulset: 'as a StatefulSet',
+  external: 'run by another tool',
+};
+
+/** The most lines of users that the summary has. More would scroll it off the screen. */
+const maxUserLines = 5;
+const maxNamesInLine = 8;
+
+/** Returns a line for each kind of access, with the users who have it. */
+function userLines(plan: Plan): readonly string[] {
+  const namesByAccess = new Map<string, string[]>();
+  for (const user of plan.access.users) {
+    const access = formatUserAccess(plan, user);
+    namesByAccess.set(access, [...(namesByAccess.get(access) ?? []), user.name]);
+  }
+  const groups = [...namesByAccess];
+  const lines = groups.slice(0, maxUserLines).map(([access, names]) => {
+    const more = names.length > maxNamesInLine ? ` and ${names.length - maxNamesInLine} more` : '';
+    return `${names.slice(0, maxNamesInLine).join(', ')}${more}: ${access}`;
+  });
+  const omitted = groups.slice(maxUserLines).flatMap(([, names]) => names).length;
+  if (omitted > 0) return [...lines, `and ${pluralize(omitted, 'more user')}`];
+  return lines.length === 0 ? ['only root'] : lines;
+}
+
+function memberLine(member: Member): string {
+  const login = member.local ? ', this machine' : member.ssh === undefined ? '' : `, ssh ${member.ssh}`;
+  return printMemberLine(member) + login;
+}
+
+/** Members that need no explanation share a line, so that the summary fits a small screen. */
+function memberLines({ members }: Plan): readonly string[] {
+  const isUsual = ({ clientPort, peerPort, local, ssh }: Member): boolean =>
+    clientPort === 2379 && peerPort === 2380 && !local && ssh === undefined;
+  if (members.length === 1 || !members.every(isUsual)) return members.map(memberLine);
+  return [members.map(({ name, host }) => `${name} ${host}`).join(', ')];
+}
+
+function backupFacts(plan: Plan): readonly Fact[] {
+  if (!hasHostUpkeep(plan)) return isFilesOnly(plan) ? [['Backups', 'none, until you schedule them']] : [];
+  const { everyHours, folder } = hostUpkeepSettings(plan).backups;
+  const schedule = `every ${pluralize(everyHours, 'hour')}, in ${folder} on the servers`;
+  const given = backupSettings(plan);
+  const setsOnlyLocalFolder = given.folder !== undefined && given.hostFolder === undefined;
+  return [['Backups', setsOnlyLocalFolder ? `${schedule}; upkeep.backups.hostFolder changes that` : schedule]];
+}
+
+/** Summarizes a new cluster in a few lines, for the user to confirm. */
+export function summarizePlan(plan: Plan): readonly Fact[] {
+  const { cluster, members } = plan;
+  const tolerated = members.length - quorumSize(members.length);
+  const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
+  const tolerance = runtimeFor(plan).layout.sharesAddresses
+    ? ''
+    : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
+  return [
+    ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
+    ['Members', ...memberLines(plan)],
+    ['Users', ...userLines(plan)],
+    ...backupFacts(plan),
+  ];
+}

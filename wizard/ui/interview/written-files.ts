@@ -1,0 +1,130 @@
+// The end of `quorate init` for members that the user installs from the written files.
+
+import { join } from 'node:path';
+import { quoteShellIfNeeded } from '#templates';
+import { withoutWithheldKits } from '../../artifacts/withheld-kits.js';
+import { installGuideFile, membersFolder } from '../../dir/layout.js';
+import { type InstallerRelease, type ReleaseOptions, releaseWords } from '../../members/packaging/release.js';
+import { runtimeFor } from '../../members/runtime/runtimes.js';
+import { openWorkspace } from '../../members/workspace.js';
+import { hasHostUpkeep, isFilesOnly, type Plan, plannedEtcdPath } from '../../plan/plan.js';
+import { command } from '../../util/errors/hints.js';
+import { usageError } from '../../util/errors/usage.js';
+import { formatNames } from '../../util/format.js';
+import type { Context } from '../cli/command.js';
+import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.js';
+import { parseInstallerOptions } from '../cli/installer-options.js';
+import type { Fact } from '../cli/layout.js';
+import { printSummary } from '../cli/result.js';
+import { fetchInstallerRelease, withoutPlannedEtcd } from './checks.js';
+import { pointToApplicationKits } from './connection-settings.js';
+import { describeFolder } from './create.js';
+import type { InitOptions } from './given-answers.js';
+import { suggestCopyingInstallers } from './installer-lines.js';
+import { kitFacts } from './kit-facts.js';
+
+const labelsByExtension: Readonly<Record<string, string>> = {
+  '.service': 'Unit',
+  '.env': 'Settings',
+  '.yaml': 'Manifest',
+};
+
+/** Lists the first member's unit, environment file or manifest as examples. The other members have the same files. */
+function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
+  const files = plan.members.slice(0, 1).flatMap((member) => runtimeFor(plan).layout.files(member, dir));
+  return Object.entries(labelsByExtension).flatMap(([extension, label]): Fact[] => {
+    const file = files.find(({ path }) => path.endsWith(extension));
+    return file === undefined ? [] : [[label, terminal.path(join(dir, file.path))]];
+  });
+}
+
+/**
+ * Returns what `--installers` asks for, and fetches it, so that a failure comes before anything is written. Undefined
+ * without that option.
+ */
+export async function prepareInstallers(
+  context: Context,
+  given: InitOptions,
+  plan: Plan,
+): Promise<InstallerRelease | undefined> {
+  if (given.installers !== true) return undefined;
+  if (!isFilesOnly(plan))
+    throw usageError('--installers is for a plan with cluster.filesOnly', 'omit it, or set that field to true');
+  const release = parseInstallerOptions(given);
+  await fetchInstallerRelease(context, plan, release);
+  return release;
+}
+
+export interface WrittenFiles {
+  /** False if DIR had the plan already. */
+  readonly isNew: boolean;
+  /** The options for a later `quorate deploy`. */
+  readonly release?: ReleaseOptions;
+  /** What the installers contain. None are written without it. */
+  readonly installers?: InstallerRelease | undefined;
+}
+
+function headlineOf(context: Context, { members }: Plan, { isNew, installers }: WrittenFiles): string {
+  const names = formatNames(members.map(({ name }) => name));
+  if (isNew) return `wrote the ${installers === undefined ? 'files' : 'files and installers'} of ${names}`;
+  return installers === undefined ? describeFolder(context, isNew) : `wrote the installers of ${names}`;
+}
+
+/** Says which etcd the hosts need, if the installers contain none. */
+function describeHostEtcd(plan: Plan, installers: InstallerRelease | undefined): readonly string[] {
+  const { engine, run, etcdVersion, instance } = plan.cluster;
+  if (installers === undefined || engine !== 'etcd' || run !== 'systemd') return [];
+  if ((installers.etcd ?? etcdVersion) !== undefined) return [];
+  const path = plannedEtcdPath(plan);
+  if (path !== undefined) return [`each host needs etcd at ${path}`];
+  const folders =
+    instance === undefined ? '/usr/local/bin or /usr/bin' : runtimeFor(plan).layout.hostLayout().commandFolder;
+  return [`each host needs etcd in ${folders}; --etcd VERSION or --etcd FILE adds it to the installers`];
+}
+
+async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
+  const { terminal, dir } = context;
+  const { installers } = written;
+  const workspace = openWorkspace(context, plan);
+  const folder = join(dir, membersFolder);
+  if (installers !== undefined) {
+    const { writeInstallers } = await import('../../operations/deploy/deploy.js');
+    terminal.progress('writing the installers');
+    await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
+  }
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
+  await warnOfOutdatedInstallers(terminal, dir);
+  if (installers !== undefined && written.isNew) suggestCopyingInstallers(context, plan, folder);
+  else await suggestInstallation(terminal, workspace);
+  const notes = [...describeHostEtcd(plan, installers)];
+  if (hasHostUpkeep(plan)) notes.push("each host saves backups, and holds a key of the store's root user for that");
+  else terminal.next('schedule backups', command('upkeep --install'));
+  const guide = join(dir, installGuideFile);
+  printSummary(terminal, {
+    headline: headlineOf(context, plan, written),
+    facts: [
+      ...mainFilesOf(context, plan),
+      ...(installers === undefined ? [] : [['Installers', terminal.path(join(folder, 'install-NAME.sh'))] as const]),
+      ['Guide', terminal.path(guide)],
+      ...(await kitFacts(context, plan)),
+    ],
+    notes,
+  });
+  terminal.resultForScripts(`cat ${quoteShellIfNeeded(guide)}`);
+}
+
+/** Writes the installers, if any were requested, and prints the result with the steps that are left to the user. */
+export async function concludeWrittenFiles(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
+  const { terminal, dir } = context;
+  if (written.isNew) terminal.sayNow(describeFolder(context, true));
+  if (isFilesOnly(plan)) return concludeFilesOnly(context, plan, written);
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
+  printSummary(terminal, {
+    headline: headlineOf(context, plan, written),
+    facts: [...mainFilesOf(context, plan), ...(await kitFacts(context, plan))],
+  });
+  const options = releaseWords(written.release ?? {});
+  const { intro, lines } = runtimeFor(plan).texts.firstStart(terminal.resultPath(dir), options);
+  terminal.say(`\n${intro}`);
+  terminal.snippet(lines.map((line) => terminal.typed(line)));
+}
