@@ -11,7 +11,7 @@ export interface Cost {
 /** The cost of each feature, by its name. */
 export type Costs = Readonly<Record<string, Cost>>;
 
-/** Commands exit with this code if they succeed, but steps remain. */
+/** Commands exit with this code if they succeed but steps remain, and also for a wrong command line. */
 const stepsRemain = 2;
 
 /** Runs a program, and measures it together with the children that it waits for. Needs GNU time. */
@@ -19,7 +19,7 @@ export async function costOfRun(words: readonly string[], cwd?: string): Promise
   const options = { maxBuffer: 64 * 1024 ** 2, cwd };
   const { stdout, stderr } = await promisify(execFile)('time', ['-f', '%e %U %S %M', ...words], options).catch(
     (error: { code: unknown; stdout: string; stderr: string }) =>
-      error.code === stepsRemain ? error : Promise.reject(error),
+      error.code === stepsRemain && !/^error:/m.test(error.stderr) ? error : Promise.reject(error),
   );
   const [seconds = 0, user = 0, system = 0, kilobytes = 0] = stderr.trim().split(/\s/).slice(-4).map(Number);
   return { seconds, cpuSeconds: user + system, megabytes: kilobytes / 1024, stdout };

@@ -1,6 +1,5 @@
 // What the everyday features cost as the number of users grows, beside the last release and beside work by hand.
 
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lastRelease, releasedMain } from '../../test/support/released.js';
 import { type EngineName, quorate } from '../clusters.js';
@@ -19,16 +18,13 @@ export interface ToolkitOptions extends Pick<Population, 'rolesEach'> {
   readonly rounds: number;
 }
 
+/** An installer gets the running Node.js, which must not need shared libraries of its own, as conda-forge's does. */
+const portableNode = process.env.QUORATE_INTEROP_NODE ?? process.execPath;
+
 async function measureInstaller(program: string, dir: string, rounds: number): Promise<Cost> {
-  const plan = {
-    version: 1,
-    cluster: { name: 'bench', run: 'systemd' },
-    members: [{ name: 'm1', host: 'm1.invalid' }],
-  };
-  writeFileSync(`${dir}.yaml`, JSON.stringify(plan));
   const command = (line: string): Promise<Cost> =>
-    costOfRun([process.execPath, program, ...line.split(' '), '--dir', dir]);
-  await command(`init --yes --files-only --answers ${dir}.yaml`);
+    costOfRun(['env', 'NODEJS_ORG_MIRROR=offline:', portableNode, program, ...line.split(' '), '--dir', dir]);
+  await command('init m1.invalid --yes --files-only');
   return medianCost(rounds, (round) => command(`deploy --script ${dir}-installers${round}`));
 }
 

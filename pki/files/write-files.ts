@@ -35,10 +35,15 @@ interface FileOwner {
   readonly gid: number;
 }
 
+/** A large file can be given in parts, which saves a copy of it. */
+type Content = NewFile['content'] | readonly Uint8Array[];
+
 interface PathFile extends Omit<NewFile, 'name'> {
   readonly path: string;
   readonly owner?: FileOwner | undefined;
 }
+
+type StagedFile = Omit<PathFile, 'content'> & { readonly content: Content };
 
 export const setMode = (path: string, mode: number): Promise<void> =>
   withFileErrors('set the permissions of', path, async () => chmodSync(path, mode));
@@ -98,12 +103,7 @@ export async function writeNewFile(path: string, content: string | Uint8Array, m
  * @param owner - Ignored if the process may not set the owner, or if the file system has no owners.
  * @throws {@link PkiError} `file-exists` if `path` is a folder, a pipe or a device such as /dev/null.
  */
-export async function replaceFile(
-  path: string,
-  content: string | Uint8Array,
-  mode: number,
-  owner?: FileOwner,
-): Promise<void> {
+export async function replaceFile(path: string, content: Content, mode: number, owner?: FileOwner): Promise<void> {
   if (await isNonRegularFile(path)) {
     const hint = 'use the path of a regular file';
     throw new PkiError('file-exists', `${path} is not a regular file and is not replaced`, { path, hint });
@@ -202,7 +202,7 @@ export const checkFreeSpace = (path: string, count: number): Promise<void> =>
  * files are durable before the first is placed, which keeps the time between the first and the last short.
  */
 async function viaTemporary(
-  files: readonly [PathFile, ...PathFile[]],
+  files: readonly [StagedFile, ...StagedFile[]],
   place: (temporaryPath: string, path: string) => void,
 ): Promise<void> {
   const folder = dirname(files[0].path);
@@ -231,10 +231,10 @@ const sync = (file: number): Promise<void> =>
  * Creates, writes and syncs a file. The flag `wx` never follows an existing link. The mode is set on the open file, so
  * the umask does not affect it.
  */
-async function writeWhole(path: string, content: string | Uint8Array, mode: number, owner?: FileOwner): Promise<void> {
+async function writeWhole(path: string, content: Content, mode: number, owner?: FileOwner): Promise<void> {
   const file = openSync(path, 'wx', privateMode);
   try {
-    writeFileSync(file, content);
+    for (const part of [content].flat()) writeFileSync(file, part);
     fchmodSync(file, mode);
     if (owner !== undefined) setOwnerIfAllowed(file, owner);
     await sync(file);

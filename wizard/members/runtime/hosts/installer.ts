@@ -230,6 +230,6 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
     streamTar(Object.entries(contents).map(([path, content]) => ({ path, mode: 0o600, content }))),
   ).toArray();
   const path = join(folder, `install-${member.name}.sh`);
-  await replaceFile(path, Buffer.concat([Buffer.from(text), ...archive]), 0o700);
+  await replaceFile(path, [Buffer.from(text), ...archive], 0o700);
   return path;
 }
