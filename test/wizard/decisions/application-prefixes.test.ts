@@ -39,8 +39,6 @@ test("an application's first prefix follows from its user's permissions", (t) =>
     ['patroni', 'readwrite:/pg/ readwrite:/service/', undefined],
     ['patroni', 'readwrite:/service/shop/', undefined],
     ['patroni', 'readwrite:', undefined],
-    ['patroni', 'read:/pg/', '/pg/'],
-    ['patroni', 'read:metrics', undefined],
     ['coredns', 'read:/dns#1/', '/dns#1/'],
     ['coredns', 'read:/skydns/org/example/', undefined],
     ['traefik', 'read:edge', 'edge'],
@@ -54,6 +52,7 @@ test("an application's first prefix follows from its user's permissions", (t) =>
 test('a kit from which its application could not start is refused', (t) => {
   for (const [application, grants, message] of [
     ['patroni', 'readwrite:pg/', /read and write the prefix \/pg\/,/],
+    ['patroni', 'read:/pg/', /read and write the prefix \/pg\/,/],
     ['patroni', 'write:/pg/', /read and write the prefix \/pg\/,/],
     ['coredns', 'read:dns', /read the prefix \/dns\/,/],
     ['coredns', 'read:/team/dns/', /wrong targets for SRV records/],

@@ -3,16 +3,19 @@
 import { open } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ensureFolder, privateMode, replaceFile } from '#pki';
+import * as z from 'zod';
+import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { journalFolderIn } from '../../access/records/journal.js';
 import { isPortalRunning } from '../../access/records/synchronize.js';
 import { portalFolder, runFolder } from '../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../dir/ownership.js';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.js';
 import { readProcessRecord } from '../../dir/process-records.js';
+import { ownCode } from '../../members/packaging/contents.js';
 import { spawnDetached, stopProcess } from '../../members/runtime/processes.js';
 import type { Workspace } from '../../members/workspace.js';
 import { WizardError } from '../../util/errors/errors.js';
+import { parseJson } from '../../util/input.js';
 import { mainScriptPath } from '../../version.js';
 
 const startTimeoutMs = 30_000;
@@ -54,13 +57,21 @@ export async function stopBackgroundPortal(dir: string): Promise<boolean> {
   return true;
 }
 
+/** Whether the background portal was started before Quorate was upgraded. */
+async function runsOtherBuild(dir: string): Promise<boolean> {
+  if (!(await isBackgroundPortalAlive(dir))) return false;
+  const record = parseJson(z.object({ codeId: z.string() }), await readTextIfPresent(recordPath(dir)));
+  return record?.codeId !== ownCode().codeId;
+}
+
 /**
- * Starts the portal in the background, and waits until it responds. The caller must hold DIR's lock.
+ * Starts the portal in the background, or restarts it if it runs another build, and waits until it responds. The caller
+ * must hold DIR's lock.
  * @throws {@link WizardError} `not-running` if the portal does not start.
  */
 export async function startBackgroundPortal(workspace: Workspace): Promise<void> {
   const { dir } = workspace;
-  if (await isPortalRunning(workspace.plan, workspace)) return;
+  if ((await isPortalRunning(workspace.plan, workspace)) && !(await runsOtherBuild(dir))) return;
   await stopBackgroundPortal(dir);
   await ensureFolder(join(dir, runFolder));
   const log = await open(portalLogPath(dir), 'a+', privateMode);
@@ -76,7 +87,7 @@ export async function startBackgroundPortal(workspace: Workspace): Promise<void>
     const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
     child.unref();
     const identity = processIdentity(child.pid ?? 0);
-    await replaceFile(recordPath(dir), JSON.stringify(identity), privateMode);
+    await replaceFile(recordPath(dir), JSON.stringify({ ...identity, codeId: ownCode().codeId }), privateMode);
     if (await waitForPortal(workspace, () => mayBeAlive(identity))) return;
     await stopBackgroundPortal(dir);
     const { buffer, bytesRead } = await log.read({ position: size });

@@ -1,7 +1,7 @@
 // Finds a user's client kit in DIR, for commands that hand it out.
 
 import { join } from 'node:path';
-import { pathExists } from '#pki';
+import { inspectCertificate, pathExists } from '#pki';
 import { openHistoryFile } from '../../access/history/file.js';
 import { summarizeHistory } from '../../access/history/log.js';
 import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.js';
@@ -23,7 +23,21 @@ async function getsKitsFromPortal({ plan, dir }: Workspace, name: string): Promi
   return summarizeHistory(await openHistoryFile(dir).read()).users.get(name)?.claim?.account !== undefined;
 }
 
-/** @throws {@link WizardError} `answer-refused` unless DIR has a kit of this user whose certificate is not revoked. */
+/** Says why a user could not connect with their kit in DIR. Undefined if it is intact, or has no certificate. */
+export async function findKitFault(
+  { dir, now }: Workspace,
+  user: Pick<User, 'name' | 'key'>,
+): Promise<string | undefined> {
+  const [certificate, key, ca] = (['certificate', 'key', 'ca'] as const).map((file) =>
+    join(dir, kitFiles(user.name)[file]),
+  );
+  if (certificate === undefined || !(await pathExists(certificate))) return undefined;
+  const findings = await inspectCertificate({ certificate, ...(user.key === undefined && { key }), ca, now: now() });
+  const error = findings.find(({ severity }) => severity === 'error');
+  return error && `the kit of ${user.name} does not work: ${error.message}`;
+}
+
+/** @throws {@link WizardError} `answer-refused` unless DIR has a kit of this user that is intact and not revoked. */
 export async function requireIssuedKit(workspace: Workspace, name: string): Promise<IssuedKit> {
   const { plan, dir } = workspace;
   if (await getsKitsFromPortal(workspace, name))
@@ -39,5 +53,7 @@ export async function requireIssuedKit(workspace: Workspace, name: string): Prom
   }
   if (await hasRevokedKit(dir, name))
     throw invalidAnswerError(`the certificate of ${name} is revoked`, `for a new kit: ${command('user reset', name)}`);
+  const fault = await findKitFault(workspace, user);
+  if (fault !== undefined) throw invalidAnswerError(fault, `${command('doctor')} has the remedy`);
   return { user, folder: join(dir, kitFolder(name)) };
 }

@@ -27,6 +27,7 @@ import { WizardError } from '../../util/errors/errors.js';
 import { command } from '../../util/errors/hints.js';
 import { usageError } from '../../util/errors/usage.js';
 import { leaveStep } from '../../util/errors/work.js';
+import { formatNames, quoteIfNeeded } from '../../util/format.js';
 import { didYouMean } from '../../util/nearest.js';
 import { certificatesIssuedTo } from '../credentials/certificates.js';
 import { endCredentials } from '../credentials/end.js';
@@ -38,7 +39,7 @@ import { checkDecision, writeDecision } from './commit.js';
 import { AccessDecision } from './decision.js';
 import { findWritableLeases, type LeaseSearchResult } from './leases.js';
 import { ownRolesOf } from './own-role.js';
-import { type AccessState, readOfflineState, readStateOfUsers } from './state.js';
+import { type AccessState, holdersOf, readOfflineState, readStateOfUsers } from './state.js';
 
 const timeoutMs = 10_000;
 
@@ -124,8 +125,14 @@ async function requireKnownUser(workspace: Workspace, state: AccessState, name: 
 export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
   const decision = new AccessDecision(state);
   decision.users.set(name, undefined);
-  for (const role of state.unreachable === undefined ? ownRolesOf(state.plan, state.facts, name) : [])
-    decision.deleteRole(role);
+  if (state.unreachable !== undefined) return decision;
+  const own = ownRolesOf(state.plan, state.facts, name);
+  for (const role of own) decision.deleteRole(role);
+  for (const { name: role, owner } of state.plan.access.roles) {
+    const others =
+      owner === name && !own.includes(role) ? holdersOf(state.facts, role).filter((user) => user !== name) : [];
+    if (others.length > 0) decision.notes.push(`the role ${quoteIfNeeded(role)} is kept for ${formatNames(others)}`);
+  }
   return decision;
 }
 

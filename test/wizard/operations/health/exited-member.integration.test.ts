@@ -16,5 +16,5 @@ test('status quotes the log of an etcd that exited without a fatal message', asy
   await rm(cluster.at('logs'), { recursive: true });
   t.like(await cluster.run(['up', '--detach']), { code: 2 });
   const { stdout, stderr } = await cluster.run(['status']);
-  t.regex(stdout + stderr, /not running.*its log .*\/logs\/x\.log/);
+  t.regex(stdout + stderr, /^m1 +not running.*^m1: .*its log .*\/logs\/x\.log/ms);
 });

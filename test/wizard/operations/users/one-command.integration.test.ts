@@ -85,3 +85,12 @@ for (const engine of bothEngines) {
     t.is(await shell(`${(await run('env ann')).stdout} etcdctl put /app/a 3`), 'OK\n');
   });
 }
+
+test('a removal says for whom it keeps the role of a user', async (t) => {
+  const { cluster, runOk } = await prepared(t, {});
+  await runOk('up -d');
+  await runOk('user add ann --read /ann/');
+  await etcdctlFor(asUser(cluster, 'root'))('user', 'grant-role', 'app', 'ann-reader');
+  t.regex(await runOk('user remove ann --yes'), /the role ann-reader is kept for app/);
+  await runOk('apply --yes');
+});

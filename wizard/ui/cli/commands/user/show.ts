@@ -7,8 +7,9 @@ import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from '.
 import { arePermissionsEqual } from '../../../../members/client/permissions.js';
 import { acceptedCertificates, listCredentials, namesWithPassword } from '../../../../operations/credentials/list.js';
 import { observeStore, reportUsers } from '../../../../operations/credentials/observe.js';
+import { findKitFault } from '../../../../operations/users/issued-kit.js';
 import { invalidAnswerError, requireUser } from '../../../../operations/users/refusals.js';
-import type { Plan } from '../../../../plan/plan.js';
+import { type Plan, usersOf } from '../../../../plan/plan.js';
 import type { EndDateFormat } from '../../../../plan/until.js';
 import { command } from '../../../../util/errors/hints.js';
 import { quoteIfNeeded } from '../../../../util/format.js';
@@ -38,6 +39,9 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
   const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
   const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
+  const entry = usersOf(plan).find((each) => each.name === name);
+  const kitFault = entry && (await findKitFault(workspace, entry));
+  if (kitFault !== undefined) terminal.warn(`${kitFault}; ${command('doctor')} has the remedy`);
   return {
     json: () => ({ ...user, devices, credentials, store }),
     text() {
