@@ -27,7 +27,7 @@ test('npm test runs files on the current source, and resumes with those that hav
   t.is(broken.code, 1, broken.printed);
   t.regex(
     broken.printed,
-    /\d+ tests failed.*failed: npm test -- test\/wizard\/cli\/wrap.*\n\d+ passed, [1-9]\d* failed\n/s,
+    /\d+ tests failed.*failed: npm test -- test\/wizard\/ui\/cli\/wrap.*\n\d+ passed, [1-9]\d* failed\n/s,
   );
 
   const compiledAt = async () => (await stat(join(clone, 'dist/test/wizard/ui/cli/wrap.integration.test.js'))).mtimeMs;
@@ -36,7 +36,7 @@ test('npm test runs files on the current source, and resumes with those that hav
   await rm(join(clone, 'dist/wizard/index.js'));
   const restored = await npmTest(...files, '--resume');
   t.is(restored.code, 0, restored.printed);
-  t.regex(restored.printed, /\[1\/1\] wizard\/cli\/wrap\.integration .*\n[1-9]\d* passed, 0 failed\n$/s);
+  t.regex(restored.printed, /\[1\/1\] wizard\/ui\/cli\/wrap\.integration .*\n[1-9]\d* passed, 0 failed\n$/s);
   t.is(await compiledAt(), before, 'an unchanged file keeps its output');
 
   await writeFile(source, (await readFile(source, 'utf8')).replace('(text).length;', '(text).length * 0;'));
@@ -56,5 +56,5 @@ test('npm test runs files on the current source, and resumes with those that hav
 
   const missing = await npmTest('test/wizard/ui/cli/warp.test.ts');
   t.is(missing.code, 2);
-  t.regex(missing.printed, /there is no test file test\/wizard\/cli\/warp\.test\.ts/);
+  t.regex(missing.printed, /there is no test file test\/wizard\/ui\/cli\/warp\.test\.ts/);
 });

@@ -19,7 +19,9 @@ test('a member is found again if up is killed right after starting it', async (t
 
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
-  t.deepEqual(await processes(), [pid]);
-  t.regex((await cluster.run(['down'])).stderr, /stopped m1/);
+  // Its settings were not recorded either, so it is restarted.
   t.false(isAlive(pid));
+  t.deepEqual(await processes(), [cluster.pid('m1')]);
+  t.regex((await cluster.run(['down'])).stderr, /stopped m1/);
+  t.deepEqual(await processes(), []);
 });
