@@ -4,6 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bootServers } from '../test/servers/boot.js';
 import { releasedMain } from '../test/support/released.js';
+import { Teardowns } from '../test/support/teardowns.js';
 import { type Cluster, type EngineName, engines, quorate } from './clusters.js';
 import { median } from './figures.js';
 import { run, secondsOf } from './processes.js';
@@ -25,9 +26,9 @@ export const measureLocalApply = async (clusters: readonly Cluster[], rounds: nu
 
 /** Each version is timed on hosts that have its own release, so the two can't alternate. */
 async function measureOnServers(engine: EngineName, dir: string, rounds: number): Promise<Round> {
-  const teardowns: (() => unknown)[] = [];
+  const teardowns = new Teardowns();
   try {
-    const { servers, sshConfig, admin } = await bootServers({ teardown: (step) => void teardowns.unshift(step) }, 3);
+    const { servers, sshConfig, admin } = await bootServers(teardowns, 3);
     const plan = {
       version: 1,
       cluster: { name: 'bench', engine, run: 'systemd', ssh: { config: sshConfig, user: 'admin' } },
@@ -46,7 +47,7 @@ async function measureOnServers(engine: EngineName, dir: string, rounds: number)
     const apply = await time(quorate, applyNothing);
     return { 'deploy of 0.3.0, s': deploy, 'apply --live, s': apply, 'apply / deploy': apply / deploy };
   } finally {
-    for (const step of teardowns) await step();
+    await teardowns.run();
   }
 }
 

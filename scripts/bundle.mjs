@@ -36,7 +36,7 @@ const shortenLocals = {
 };
 
 /**
- * Importing node:http evaluates all its exports, and since Node.js 22 its WebSocket loads undici. require() leaves it
+ * Importing node:http evaluates all its exports, and its WebSocket loads undici. require() leaves it
  * unloaded.
  */
 const requireHttp = {
@@ -64,7 +64,7 @@ const { outputFiles: parts, metafile } = await build({
   metafile: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 500,

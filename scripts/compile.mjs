@@ -38,7 +38,7 @@ export async function compileModules() {
     outdir: 'dist',
     outbase: '.',
     format: 'esm',
-    target: 'es2023',
+    target: 'node26',
     sourcemap: true,
   });
   writeRecord('compile', current);

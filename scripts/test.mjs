@@ -49,7 +49,7 @@ const batches = partOf(toBatches(selected), optionValue('part'));
 
 const environment = {
   QUORATE_BUILT: '1',
-  // Tests start thousands of processes. From Node.js 22 on, these then reuse the compiled code.
+  // Tests start thousands of processes, which then reuse the compiled code.
   NODE_COMPILE_CACHE: resolve('dist/test/compile-cache'),
   ...(updates && { QUORATE_UPDATE: '1' }),
 };

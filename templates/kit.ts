@@ -120,7 +120,7 @@ ${commands(reloadExample)}
 
 const mlDsaText = `This kit needs a client that supports ML-DSA certificates (experimental) and TLS 1.3:
 
-- ${markdownCode('quorate kv')} and other programs on Node.js 24.6 or later
+- ${markdownCode('quorate kv')} and other programs on Node.js with OpenSSL 3.5 or later
 - Go programs, including etcdctl, only if they were built with Go 1.27 or later
 - programs that use OpenSSL 3.5 or later
 

@@ -15,14 +15,11 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
-    strategy:
-      matrix:
-        node: [20, 22, 24, 26]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npm test
@@ -35,7 +32,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: brew install openssl@3 && echo "$(brew --prefix openssl@3)/bin" >>"$GITHUB_PATH"
       - run: npm ci
@@ -50,7 +47,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       # The tests boot servers in containers of their own.
       options: --privileged --init
     steps:
@@ -75,7 +72,7 @@ jobs:
         engine: [included, etcd]
         part: [1, 2, 3, 4, 5, 6, 7, 8]
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v7
@@ -104,7 +101,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
       - run: npm audit --include=dev
 
   # The other jobs use Debian's etcd. This one uses the version that new clusters get, downloaded as `deploy` does it.
@@ -120,7 +117,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: node dist/scripts/default-etcd.js "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"

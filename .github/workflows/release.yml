@@ -30,7 +30,7 @@ jobs:
       # This Node.js goes into the archive, the Debian package and the image.
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           check-latest: true
       - name: Compare the tag with the package's version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"

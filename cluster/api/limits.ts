@@ -24,19 +24,11 @@ export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 65
 /** The limit for the gateway's streams. Its other calls have a separate limit of the same size. */
 export const maxGatewayCalls = 4096;
 
-const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
-
-/** Before Node.js 22.10, nghttp2 always ends a connection after 1000 stream resets, plus 33 per second. */
-export const canRaiseResetLimit = nodeMajor > 22 || (nodeMajor === 22 && nodeMinor >= 10);
-
 /**
  * How many calls a connection may cancel. Cancelling is the normal way to end a watch or a lease renewal, so streams
- * that got a response are exempt. Where nghttp2's limit is fixed, this limit is just below it, so that the connection
- * is closed gracefully instead of with an error.
+ * that got a response are exempt.
  */
-export const cancellationLimit = canRaiseResetLimit
-  ? { burst: 10_000, perSecond: 500, exemptsAnsweredStreams: true }
-  : { burst: 800, perSecond: 33, exemptsAnsweredStreams: false };
+export const cancellationLimit = { burst: 10_000, perSecond: 500 };
 
 /**
  * nghttp2 counts every reset, including exempt ones, so its limit is set above the rate at which a member serves calls.

@@ -45,7 +45,9 @@ export function withValidAuthorities(socket: Socket, maxFrameBytes: number): Dup
       done(rest.length > http2FrameHeaderBytes + maxFrameBytes ? new Error('a frame is too large') : null);
     },
   });
-  const stream = Duplex.from({ readable: pipeline(socket, readable, () => stream.destroy()), writable: socket });
+  const pair = { readable: pipeline(socket, readable, () => stream.destroy()), writable: socket };
+  // Node's types know only pairs of web streams.
+  const stream: Duplex = Duplex.from(pair as never);
   return stream.on('error', () => {}).on('close', () => socket.destroy());
 }
 

@@ -52,7 +52,7 @@ async function holdsOneOf(pid: string, sockets: ReadonlySet<string>): Promise<bo
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
 
-/** The name of a process's executable. A process can give itself any other name: Node 24 calls itself MainThread. */
+/** The name of a process's executable. A process can give itself any other name: Node calls itself MainThread. */
 const programOf = (pid: string): Promise<string> =>
   readlink(`/proc/${pid}/exe`).then(
     (file) => basename(file),

@@ -48,8 +48,8 @@ export function subjectNameDer(certificate: X509Certificate): string {
 const authorityIds = new Map<string, CertificateId>();
 const maxAuthorityIds = 1000;
 
-// Does not use `getPeerX509Certificate()`, which removes the certificates it returns from OpenSSL's chain (Node 20 to
-// 24): the next call would return a shorter chain, or nothing.
+// Does not use `getPeerX509Certificate()`, which removes the certificates it returns from OpenSSL's chain: the next
+// call would return a shorter chain, or nothing.
 
 /** The other side's own certificate. Undefined when it sent none or has disconnected. */
 export function peerCertificateOf(socket: TLSSocket): X509Certificate | undefined {
@@ -92,7 +92,7 @@ const subjectText = ({ subject }: DetailedPeerCertificate): string =>
 // handshake.
 
 /** Versions known to be affected; others are detected when a chain is missing. */
-const losesChains = /^v(24\.21|26\.8)\./.test(process.version);
+const losesChains = process.version.startsWith('v26.8.');
 
 const keeping = new WeakSet<TlsServer>();
 const kept = new WeakMap<TLSSocket, readonly CertificateId[]>();

@@ -12,8 +12,8 @@ export interface TlsProtocol {
 export const defaultTlsProtocol: TlsProtocol = { minVersion: 'TLSv1.2', cipherSuites: [] };
 
 /**
- * OpenSSL's security level for 112 bits: RSA keys of at least 2048 bits and no SHA-1 signatures, on both sides. The
- * default in Node 24; Node 20 accepts RSA keys of 1024 bits.
+ * OpenSSL's security level for 112 bits: RSA keys of at least 2048 bits and no SHA-1 signatures, on both sides. Builds
+ * of Node.js with the system's OpenSSL may have another default.
  */
 const strength = '@SECLEVEL=2';
 

@@ -12,6 +12,7 @@ import {
   DigestInfo,
   EncryptedContentInfo,
   EncryptedData,
+  type ICryptoEngine,
   MacData,
   PFX,
   PKCS8ShroudedKeyBag,
@@ -37,7 +38,8 @@ export interface TruststoreOptions {
   readonly password: string;
 }
 
-const engine = new CryptoEngine({ name: 'node', crypto: webcrypto as never });
+// In Node's types, SubtleCrypto also has the methods of ML-KEM, which pkijs neither implements nor calls.
+const engine = new CryptoEngine({ name: 'node', crypto: webcrypto as never }) as CryptoEngine & ICryptoEngine;
 
 /**
  * The iteration count of each of the three key derivations in a file. .NET rejects more than 300,000 iterations per

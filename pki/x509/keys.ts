@@ -12,26 +12,16 @@ export { classicalKeyTypes, defaultKeyType, type KeyType, keyTypes, mlDsaKeyType
 
 export const isMlDsa = (type: string | undefined): boolean => mlDsaKeyTypes.some((each) => each === type);
 
-export const mlDsaRequirement = 'Node.js 24.6 or later, with OpenSSL 3.5 or later';
+export const mlDsaRequirement = 'a Node.js with OpenSSL 3.5 or later';
 
-function isAtLeast(version: string, major: number, minor: number): boolean {
-  const [first = 0, second = 0] = version.split('.').map(Number);
-  return first > major || (first === major && second >= minor);
-}
-
-/**
- * Whether a Node.js version supports ML-DSA keys.
- * @param versions - If `openssl` is absent, an official build of Node.js is assumed, whose OpenSSL is recent enough.
- */
-export const supportsMlDsa = (
-  versions: { readonly node: string; readonly openssl?: string } = process.versions,
-): boolean => isAtLeast(versions.node, 24, 6) && (versions.openssl === undefined || isAtLeast(versions.openssl, 3, 5));
+/** Official builds of Node.js do. Those of a Linux distribution may use its older OpenSSL. */
+export const supportsMlDsa = (): boolean => process.versions.openssl.localeCompare('3.5', 'en', { numeric: true }) >= 0;
 
 const generate = promisify(generateKeyPair);
 
 function generateMlDsa(type: (typeof mlDsaKeyTypes)[number]): Promise<{ privateKey: KeyObject }> {
-  // The cast is needed because the type declarations of Node.js 20 lack ML-DSA. Like Ed25519, it takes no options.
-  if (supportsMlDsa()) return generate(type as 'ed25519');
+  // Both sizes have the same signature, but each in an overload of its own.
+  if (supportsMlDsa()) return generate(type as 'ml-dsa-65');
   throw new PkiError('request-refused', `this Node.js can't generate ${type} keys`, {
     hint: `use ${mlDsaRequirement}`,
   });
@@ -62,7 +52,7 @@ const seedPrefixes: Readonly<Record<string, string>> = {
 /** Returns the seed of an ML-DSA key, or undefined for an imported key that has only the expanded form. */
 function seedOf(key: KeyObject): Buffer | undefined {
   try {
-    return Buffer.from(key.export({ format: 'jwk' }).priv as string, 'base64url');
+    return key.export({ format: 'raw-seed' });
   } catch {
     return undefined;
   }
@@ -142,7 +132,7 @@ const usualLengths: Readonly<Record<string, number>> = { prime256v1: 91, secp384
  * Returns the public key in its canonical DER form. Keys from elsewhere may have explicit curve parameters or a
  * compressed point, which OpenSSL reads but Go does not. A conversion through JWK removes both.
  */
-export function publicKeyDer(key: KeyObject): Buffer {
+export function publicKeyDer(key: KeyObject): Buffer<ArrayBuffer> {
   const half = key.type === 'public' ? key : createPublicKey(key);
   const asItIs = half.export({ type: 'spki', format: 'der' });
   const usualLength = usualLengths[half.asymmetricKeyDetails?.namedCurve ?? ''];

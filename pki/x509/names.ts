@@ -103,7 +103,7 @@ function asciiHost(host: string): string | undefined {
   const relative = host.endsWith('.') ? host.slice(0, -1) : host;
   const international = /[^\0-\x7f]/.test(relative) || /(^|\.)xn--/i.test(relative);
   const ascii = international ? domainToASCII(relative) : relative.toLowerCase();
-  // Node 24 accepts a label that is only `xn--`; Node 20 does not.
+  // `domainToASCII` accepts a label that is only `xn--`.
   const unreadable = (ascii === '' && relative !== '') || /(^|\.)xn--(\.|$)/.test(ascii);
   return unreadable ? undefined : ascii;
 }

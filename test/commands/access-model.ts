@@ -28,8 +28,8 @@ const step = fc.record({
 });
 export type ModelStep = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
-export const sampleSequences = (count: number, length: number): ModelStep[][] =>
-  fc.sample(fc.array(step, { minLength: length, maxLength: length }), { numRuns: count, unbiased: true });
+export const sampleSequences = (count: number, length: number): Promise<ModelStep[][]> =>
+  fc.sample(fc.noBias(fc.array(step, { minLength: length, maxLength: length })), { numRuns: count });
 
 interface Right {
   readonly prefix: Prefix;

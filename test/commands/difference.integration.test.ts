@@ -63,9 +63,12 @@ async function checkWithEtcdctl(t: ExecutionContext, cluster: TestCluster, model
 
 const { serial: test } = requires('etcd', 'etcdctl');
 
-for (const [at, steps] of sampleSequences(sized(6, 60), 30).entries()) {
+const count = sized(6, 60);
+
+for (let at = 0; at < count; at++) {
   const engine = at % 3 === 0 ? 'etcd' : 'included';
   test(`sequence ${at + 1} reports the model's differences on ${engine}`, async (t) => {
+    const steps = (await sampleSequences(count, 30))[at] ?? t.fail();
     const { cluster, run, runOk } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
     for (const line of ['up --detach', ...roleLines]) await runOk(line);
     const root = rootClient(t, cluster);

@@ -42,7 +42,7 @@ const request = fc.record({
 
 export type Request = typeof request extends fc.Arbitrary<infer Value> ? Value : never;
 
-export const sampleRequests = (count: number): Request[] => fc.sample(request, { numRuns: count, unbiased: true });
+export const sampleRequests = (count: number): Promise<Request[]> => fc.sample(fc.noBias(request), { numRuns: count });
 
 export const laterPrefix = '/later/';
 

@@ -40,7 +40,7 @@ async function storedCells({ auth }: EtcdClient, roles: readonly string[], user 
 const format = (cells: readonly string[]): string => [...new Set(cells)].sort().join(', ');
 
 test('through every interface, people get exactly the access that was asked for', async (t) => {
-  const requests = sampleRequests(sized(8, 40));
+  const requests = await sampleRequests(sized(8, 40));
   const entries = ['wizard', ...Object.keys(routes)].flatMap((route) =>
     requests.map((request, at) => ({
       route,

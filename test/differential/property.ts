@@ -1,5 +1,5 @@
 import type { ExecutionContext } from 'ava';
-import { fc } from '../support/fast-check.js';
+import { checkProperty, fc } from '../support/fast-check.js';
 import { sized } from '../support/size.js';
 import { text } from './text.js';
 
@@ -13,8 +13,8 @@ export async function checkSequences<Command>(
   run: (commands: readonly Command[]) => Promise<void>,
 ): Promise<void> {
   const sequences = fc.array(command, { minLength: 1, maxLength: 40, size: 'max' });
-  const property = fc.asyncProperty(sequences, run);
-  const { failed, seed, counterexample, errorInstance } = await fc.check(property, { numRuns: sized(30, 600) });
+  const property = fc.property(sequences, run);
+  const { failed, seed, counterexample, errorInstance } = await checkProperty(property, { numRuns: sized(30, 600) });
   const shortest = counterexample?.[0].map(text).join('\n');
   t.false(
     failed,

@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import test from 'ava';
 import { startOurs } from '../differential/servers.js';
-import { fc } from '../support/fast-check.js';
+import { checkProperty, fc } from '../support/fast-check.js';
 import { Target } from './member.js';
 import { encodedMessage } from './messages.js';
 import { count, methods, ourFault, requestType, seed } from './methods.js';
@@ -14,8 +14,8 @@ test('whatever a message says, it is answered in time and in the words of etcd, 
     const { path } = method;
     const message = encodedMessage(requestType(path));
     const user = fc.constantFrom('root', 'root', 'u', 'v', undefined);
-    const verdict = await fc.check(
-      fc.asyncProperty(message, user, async (bytes, name) => {
+    const verdict = await checkProperty(
+      fc.property(message, user, async (bytes, name) => {
         const before = await target.state();
         const { code, text } = await target.send(method, bytes, name);
         if (code === status.DEADLINE_EXCEEDED) throw new Error('no answer in time');

@@ -1,7 +1,7 @@
 import test from 'ava';
 import { gatewayPaths } from '../../cluster/api/http/gateway-paths.js';
 import { startOurs } from '../differential/servers.js';
-import { fc } from '../support/fast-check.js';
+import { checkProperty, fc } from '../support/fast-check.js';
 import { jsonBody } from './json.js';
 import { Target } from './member.js';
 import { count, methods, ourFault, requestType, seed } from './methods.js';
@@ -30,8 +30,8 @@ test('whatever JSON the gateway is sent, it is answered in time and in its own w
   await target.secure();
   for (const { path, method, mayWait } of paths) {
     const user = fc.constantFrom('root', 'root', 'u', undefined);
-    const verdict = await fc.check(
-      fc.asyncProperty(jsonBody(requestType(method)), user, async (json, name) => {
+    const verdict = await checkProperty(
+      fc.property(jsonBody(requestType(method)), user, async (json, name) => {
         const before = await target.state();
         const { status, text } = await target.post(path, json, mayWait, name);
         if (!statuses.has(status) && !(status === 500 && mayBe500.test(path))) throw new Error(`${status} ${text}`);

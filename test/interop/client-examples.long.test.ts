@@ -1,6 +1,6 @@
 // Runs the programs in docs/how-to/applications.md as they are printed.
 
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultKeyType } from '#pki';
 import { copyOut } from '../support/kit-copies.js';
@@ -9,17 +9,10 @@ import { prepared } from '../support/prepared-cluster.js';
 import { execute } from '../support/programs.js';
 import { requires } from '../support/required-tools.js';
 
-/** Also the releases that .ci/install provides, and the machine's own. */
-const nodes = new Set(
-  [process.execPath, process.env.QUORATE_INTEROP_NODE ?? '', '/opt/node24/bin/node', '/opt/node26/bin/node'].filter(
-    existsSync,
-  ),
-);
-
 const examples = [
   { title: 'Go', language: 'go', file: 'src/example/main.go', command: 'go-with-etcd run example' },
   { title: 'Python', language: 'python', file: 'main.py', command: '/usr/bin/python3 main.py' },
-  ...[...nodes].map((node) => ({ title: 'Node.js', language: 'js', file: 'main.mjs', command: `${node} main.mjs` })),
+  { title: 'Node.js', language: 'js', file: 'main.mjs', command: `${process.execPath} main.mjs` },
 ] as const;
 
 for (const engine of ['included', 'etcd'] as const)

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { fc } from '../support/fast-check.js';
+import { checkProperty, fc } from '../support/fast-check.js';
 import { SequenceArbitrary } from './generator.js';
 import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
 import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.js';
@@ -8,17 +8,17 @@ import { writtenSequences } from './written.js';
 const sequences = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: true });
 const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
 
-test('a generated sequence has all its steps, and can be replayed from its text', (t) => {
-  for (const sequence of fc.sample(sequences, { seed: 1, numRuns: 200 })) {
+test('a generated sequence has all its steps, and can be replayed from its text', async (t) => {
+  for (const sequence of await fc.sample(sequences, { seed: 1, numRuns: 200 })) {
     t.is(sequence.steps.length, 12);
     t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
   }
 });
 
 for (const site of ['local', 'servers'] as const)
-  test(`random sequences contain every operation: ${site}`, (t) => {
+  test(`random sequences contain every operation: ${site}`, async (t) => {
     const arbitrary = new SequenceArbitrary({ engine: 'etcd', site, length: 12, upgrades: true });
-    const generated = new Set(fc.sample(arbitrary, { seed: 1, numRuns: 300 }).flatMap(namesIn));
+    const generated = new Set((await fc.sample(arbitrary, { seed: 1, numRuns: 300 })).flatMap(namesIn));
     t.deepEqual([...generated].toSorted(), operationsOn(site).toSorted());
   });
 
@@ -33,9 +33,9 @@ test('the written sequences for servers have only steps that are possible there'
     for (const { name } of parseSequence(text).steps) t.true(operationsOn('servers').includes(name), name);
 });
 
-test('a failing sequence shrinks to the steps that matter', (t) => {
+test('a failing sequence shrinks to the steps that matter', async (t) => {
   const hasNoBug = (sequence: Sequence): boolean => !/restore.*add-member/.test(namesIn(sequence).join(' '));
-  const { counterexample } = fc.check(fc.property(sequences, hasNoBug), { seed: 1 });
+  const { counterexample } = await checkProperty(fc.property(sequences, hasNoBug), { seed: 1 });
   t.deepEqual(counterexample?.map(namesIn), [['restore', 'add-member']]);
 });
 

@@ -3,7 +3,7 @@ import { type Engine, initialModel, type Model } from './model.js';
 import type { Args, Operation } from './operations/operation.js';
 import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.js';
 import type { SiteKind } from './site.js';
-import { chance, pick, pickWeighted, StepsArbitrary } from './steps-arbitrary.js';
+import { chance, fraction, pick, pickWeighted, StepsArbitrary } from './steps-arbitrary.js';
 import type { RandomOptions } from './trials.js';
 
 export interface GeneratorOptions extends RandomOptions<Sequence> {
@@ -26,7 +26,7 @@ function pickKillPoint(random: Random, { isEvent, sideEffects }: Operation): num
   if (isEvent === true) return undefined;
   if (sideEffects !== undefined) return chance(random, 0.5) ? random.nextInt(1, sideEffects) : undefined;
   // Short commands have few side effects, so small numbers are likelier.
-  return chance(random, 0.2) ? Math.ceil(maxKillAt ** random.nextDouble()) : undefined;
+  return chance(random, 0.2) ? Math.ceil(maxKillAt ** fraction(random)) : undefined;
 }
 
 function candidates(site: SiteKind, model: Model, position: number): OperationName[] {

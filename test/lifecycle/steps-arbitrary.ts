@@ -1,4 +1,4 @@
-import { Arbitrary, type Random, Stream, Value } from 'fast-check';
+import { Arbitrary, type Random, Value } from 'fast-check';
 import type { Step } from './sequence.js';
 
 export interface HasSteps {
@@ -8,7 +8,10 @@ export interface HasSteps {
 /** How many steps of a sequence ran before it failed: the others need not be tried again. */
 export type StepsRun<Sequence> = (sequence: Sequence) => number | undefined;
 
-export const chance = (random: Random, probability: number): boolean => random.nextDouble() < probability;
+/** From 0 up to, but not including, 1. */
+export const fraction = (random: Random): number => random.nextInt(0, 2 ** 30 - 1) / 2 ** 30;
+
+export const chance = (random: Random, probability: number): boolean => fraction(random) < probability;
 
 export function pick<Item>(random: Random, items: readonly Item[]): Item {
   const item = items[random.nextInt(0, items.length - 1)];
@@ -17,7 +20,7 @@ export function pick<Item>(random: Random, items: readonly Item[]): Item {
 }
 
 export function pickWeighted<Item>(random: Random, items: readonly Item[], weightOf: (item: Item) => number): Item {
-  let rest = random.nextDouble() * items.reduce((sum, item) => sum + weightOf(item), 0);
+  let rest = fraction(random) * items.reduce((sum, item) => sum + weightOf(item), 0);
   for (const item of items) {
     rest -= weightOf(item);
     if (rest < 0) return item;
@@ -45,11 +48,8 @@ export abstract class StepsArbitrary<Sequence extends HasSteps> extends Arbitrar
    * The context is the position from which steps are still to be tried without: a run takes too long to begin again
    * each time.
    */
-  shrink(sequence: Sequence, context: unknown): Stream<Value<Sequence>> {
-    return new Stream(this.#simpler(sequence, typeof context === 'number' ? context : 0));
-  }
-
-  *#simpler(sequence: Sequence, from: number): IterableIterator<Value<Sequence>> {
+  *shrink(sequence: Sequence, context: unknown): Generator<Value<Sequence>> {
+    const from = typeof context === 'number' ? context : 0;
     const steps = sequence.steps.slice(0, this.#stepsRun?.(sequence));
     const value = (simpler: HasSteps['steps'], position: number) =>
       new Value(this.withPossibleSteps({ ...sequence, steps: simpler }), position);

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Arbitrary } from 'fast-check';
 import { mapConcurrent } from '../../wizard/util/concurrent.js';
-import { fc } from '../support/fast-check.js';
+import { checkProperty, fc } from '../support/fast-check.js';
 import { sized, testSeed } from '../support/size.js';
 import type { Result } from './run.js';
 import type { HasSteps, StepsRun } from './steps-arbitrary.js';
@@ -56,7 +56,7 @@ async function runSeed<Sequence extends HasSteps>(subject: Subject<Sequence>, se
   });
   let first: Trial<Sequence> | undefined;
   let shortest: Trial<Sequence> | undefined;
-  const property = fc.asyncProperty(arbitrary, async (sequence) => {
+  const property = fc.property(arbitrary, async (sequence) => {
     const result = await subject.run(sequence);
     results.set(sequence, result);
     first ??= { sequence, result };
@@ -64,7 +64,11 @@ async function runSeed<Sequence extends HasSteps>(subject: Subject<Sequence>, se
     shortest = { sequence: stepsThatRan({ sequence, result }), result };
     return false;
   });
-  const { errorInstance } = await fc.check(property, { seed, numRuns: 1, endOnFailure: setting('SHRINK') === 'no' });
+  const { errorInstance } = await checkProperty(property, {
+    seed,
+    numRuns: 1,
+    endOnFailure: setting('SHRINK') === 'no',
+  });
   if (first === undefined) throw errorInstance;
   return shortest === undefined ? first : { ...first, shrunk: shortest };
 }

@@ -21,11 +21,11 @@ test('the version is printed without loading another file', async (t) => {
 });
 
 test('an older Node.js gets a sentence that names the oldest one that works', async (t) => {
-  const pretend = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '20.18.3' } })`;
+  const pretend = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '24.24.0' } })`;
   const flags = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`];
   const { code, stderr } = await execute(process.execPath, [...flags, main, 'status']).catch((error) => error);
   t.is(code, 1);
-  t.regex(stderr, /^error: Quorate needs Node\.js 20\.19 or later, and this is v[\d.]+\n$/);
+  t.regex(stderr, /^error: Quorate needs Node\.js 26 or later, and this is v[\d.]+\n$/);
 });
 
 requires('groff').test('the manual page is roff without mistakes, and has every command', (t) => {

@@ -250,7 +250,7 @@ test('a request that is truncated anywhere, or has trailing data, is refused', a
   });
 });
 
-test('any octets are parsed or refused with a message', (t) => {
+test('any octets are parsed or refused with a message', async (t) => {
   const octets = fc.oneof(
     fc.uint8Array({ maxLength: 400 }),
     fc.uint8Array({ maxLength: 60 }).map((inside) => Uint8Array.from([0x30, inside.length, ...inside])),
@@ -258,7 +258,7 @@ test('any octets are parsed or refused with a message', (t) => {
       .string({ unit: 'binary', maxLength: 300 })
       .map((text) => Buffer.from(`-----BEGIN CERTIFICATE REQUEST-----\n${text}`)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(octets, (bytes) => {
       const error = t.throws(() => parseCertificateRequest(Buffer.from(bytes), 'a.csr'));
       return error instanceof PkiError && error.code === 'request-unreadable' && error.hint !== undefined;

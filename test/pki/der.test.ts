@@ -6,8 +6,8 @@ import { der, derOid } from './der-write.js';
 const octets = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));
 const tags = fc.constantFrom(derTags.octetString, derTags.sequence, derTags.utf8String, 0x80, 0xa3);
 
-test('values are read as they were written, alone and in sequence', (t) => {
-  fc.assert(
+test('values are read as they were written, alone and in sequence', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(tags, octets), { maxLength: 4 }), (values) => {
       const written = values.map(([tag, content]) => der(tag, content));
       const read = readValues(Buffer.concat(written));
@@ -20,13 +20,13 @@ test('values are read as they were written, alone and in sequence', (t) => {
   t.pass();
 });
 
-test('only the canonical encoding is accepted', (t) => {
+test('only the canonical encoding is accepted', async (t) => {
   const near = fc.tuple(tags, octets, fc.nat(), fc.nat(255)).map(([tag, content, at, octet]) => {
     const bytes = der(tag, content);
     bytes[at % Math.min(bytes.length, 6)] = octet;
     return bytes;
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(octets, near), (bytes) => {
       try {
         const { tag, content } = readValue(bytes);
@@ -40,9 +40,9 @@ test('only the canonical encoding is accepted', (t) => {
   t.pass();
 });
 
-test('object identifiers are read as they were written, with arcs of any size', (t) => {
+test('object identifiers are read as they were written, with arcs of any size', async (t) => {
   const arc = fc.oneof(fc.nat(200), fc.nat(2 ** 31 - 1));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('0.9', '1.2', '1.39', '2.5', '2.100'),
       fc.array(arc, { maxLength: 8 }),

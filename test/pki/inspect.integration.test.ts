@@ -248,7 +248,7 @@ test('a file with any octets gives findings, as a certificate and as a revocatio
   const file = setting.path('any');
   const trusted = await readCertificates(setting.ca);
   await fc.assert(
-    fc.asyncProperty(octets, async (bytes) => {
+    fc.property(octets, async (bytes) => {
       writeFileSync(file, bytes);
       const { findings } = await inspectCrl(file, trusted, then);
       const all = [

@@ -304,8 +304,8 @@ test('a CA that has expired or is not valid yet issues nothing', async (t) => {
   });
 });
 
-test('a serial is a positive DER integer of 16 octets in its shortest form, for any random octets', (t) => {
-  fc.assert(
+test('a serial is a positive DER integer of 16 octets in its shortest form, for any random octets', async (t) => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (octets) => {
       const serial = Buffer.from(
         newSerial(now, () => Buffer.from(octets)),

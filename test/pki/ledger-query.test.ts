@@ -72,7 +72,7 @@ test('every query returns the same entries in the same order as reading the whol
     await ledger.revoke(serials.slice(0, count), 'superseded', now);
     const known = entries.map(({ serial }) => ledger.find(serial) as LedgerEntry);
     t.is(known.filter(({ revocation }) => revocation !== undefined).length, count);
-    fc.assert(
+    await fc.assert(
       fc.property(queries, (query) => {
         t.deepEqual(
           [...ledger.select(query)].map(({ serial }) => serial),

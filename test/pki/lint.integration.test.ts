@@ -389,7 +389,7 @@ test('a file may contain several certificates, each with its number; keys are ig
 
 test('any octets cause findings or an error, and never a crash', async (t) => {
   const all = await hostileOctets(t);
-  fc.assert(
+  await fc.assert(
     fc.property(all, (bytes) => {
       try {
         return lintBytes(bytes, 'it').every(({ findings }) => findings.every(({ message }) => message !== ''));

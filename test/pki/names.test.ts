@@ -97,7 +97,7 @@ test('all reasons are reported, not only the first one', (t) => {
   });
 });
 
-test('a normalised name does not change when it is parsed again', (t) => {
+test('a normalised name does not change when it is parsed again', async (t) => {
   const text = fc.oneof(
     fc.string(),
     fc.domain(),
@@ -107,7 +107,7 @@ test('a normalised name does not change when it is parsed again', (t) => {
     fc.emailAddress(),
     fc.webUrl(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (name) => {
       const first = checkName(name);
       if (first.accepted) t.deepEqual(checkName(first.name.value), first);

@@ -63,7 +63,7 @@ test('every request is granted as it was made, within its profile, or refused', 
   const { authority } = await bench(t);
   let granted = 0;
   await fc.assert(
-    fc.asyncProperty(requests, async (request) => {
+    fc.property(requests, async (request) => {
       const outcome = await authority
         .issue({ ...request, keyType: 'ecdsa-p256', now })
         .catch((error: unknown) => error);
@@ -90,8 +90,8 @@ test('every request is granted as it was made, within its profile, or refused', 
   t.true(granted > 10, `${granted} were granted`);
 });
 
-test('a request with one reason against it is refused, whatever else it contains', (t) => {
-  fc.assert(
+test('a request with one reason against it is refused, whatever else it contains', async (t) => {
+  await fc.assert(
     fc.property(requests, words, (request, extra) => {
       const reasons = requestFindings(request, profilesAuthority, now);
       const more = requestFindings({ ...request, names: [...request.names, extra] }, profilesAuthority, now);
@@ -105,9 +105,9 @@ test('a request with one reason against it is refused, whatever else it contains
 
 const profilesAuthority = { notBefore: later(-10), notAfter: later(3650) };
 
-test('a certificate is valid within the validity of its CA, from before now, and no longer than requested', (t) => {
+test('a certificate is valid within the validity of its CA, from before now, and no longer than requested', async (t) => {
   const times = fc.integer({ min: 0, max: 3_000_000_000_000 }).map((time) => new Date(time));
-  fc.assert(
+  await fc.assert(
     fc.property(times, times, times, fc.integer({ min: 1, max: profiles.server.daysMax }), (at, a, b, days) => {
       const [notBefore, notAfter] = a < b ? [a, b] : [b, a];
       if (at < notBefore || at >= notAfter) return true;

@@ -16,7 +16,7 @@ import { bootServers, onServers, onServersWith } from './servers.js';
 import { stateOf } from './site.js';
 import { newerVersion, twoVersions } from './two-versions.js';
 
-const hostsNode = '24.100.0';
+const hostsNode = '26.100.0';
 
 /** Runs commands with the Node.js that runs the tests, which in CI can't be copied to hosts. */
 const withOtherNode = ({ admin }: AdminMachine): AdminMachine => ({

@@ -120,7 +120,7 @@ function hasValidOrder(operations: readonly Operation[], value?: string): boolea
   });
 }
 
-test('the verdict on random histories is that of trying every order', (t) => {
+test('the verdict on random histories is that of trying every order', async (t) => {
   const value = fc.constantFrom('a', 'b', 'c');
   const state = fc.constantFrom('a', 'b', 'c', undefined);
   const anyCall: fc.Arbitrary<Call> = fc.oneof(
@@ -139,6 +139,6 @@ test('the verdict on random histories is that of trying every order', (t) => {
     verdicts.add(expected);
     return isLinearizable(history) === expected;
   });
-  fc.assert(agreement, { numRuns: 10_000 });
+  await fc.assert(agreement, { numRuns: 10_000 });
   t.is(verdicts.size, 2);
 });

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { bootServers } from '../servers/boot.js';
 import { fakeTimeVariables, shiftServerClock } from '../servers/shifted-clock.js';
 import { execute } from '../support/programs.js';
+import { Teardowns } from '../support/teardowns.js';
 import { archiveOf, savedAt } from './site.js';
 
 const [release = '', bin = '', isInside] = process.argv.slice(2);
@@ -22,8 +23,8 @@ const hideFakeTime = `--import=data:text/javascript,
   const omit = (all) => ({ ...all, sharedObjects: all.sharedObjects.filter((path) => !path.includes('faketime')) });
   Object.defineProperty(report, 'getReport', { value: () => omit(get()) });`;
 
-async function save(teardown: (step: () => unknown) => void): Promise<void> {
-  const { servers, admin } = await bootServers({ teardown }, 1);
+async function save(teardowns: Teardowns): Promise<void> {
+  const { servers, admin } = await bootServers(teardowns, 1);
   const [host] = servers;
   const daysAgo = Math.floor((Date.now() - savedAt.getTime()) / 86_400_000);
   await shiftServerClock(host, daysAgo);
@@ -48,10 +49,10 @@ if (isInside === undefined) {
   const setUp = 'mount -t tmpfs none /srv && hostname workstation && exec "$@" inside';
   await execute('unshare', ['--mount', '--uts', 'sh', '-c', setUp, 'sh', process.execPath, ...process.argv.slice(1)]);
 } else {
-  const teardowns: (() => unknown)[] = [];
+  const teardowns = new Teardowns();
   try {
-    await save((step) => teardowns.push(step));
+    await save(teardowns);
   } finally {
-    for (const step of teardowns.toReversed()) await step();
+    await teardowns.run();
   }
 }

@@ -1,8 +1,22 @@
-// fast-check with the seed of this run. The linter rejects other imports of its default export.
+// fast-check with the seed of this run. The linter rejects other imports of the functions that need it.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { testSeed } from './size.js';
 
 fc.configureGlobal({ seed: testSeed });
+
+/** Like `fc.assert`, but returns the outcome instead of throwing. */
+export async function checkProperty<Values>(
+  property: fc.Property<Values>,
+  parameters: fc.Parameters<Values>,
+): Promise<fc.RunDetails<Values>> {
+  const { promise, resolve } = Promise.withResolvers<fc.RunDetails<Values>>();
+  await fc.assert(property, {
+    ...parameters,
+    noDefaultPlugins: true,
+    plugins: [() => ({ onAllRunsComplete: resolve })],
+  });
+  return promise;
+}
 
 export { fc };

@@ -58,7 +58,7 @@ export async function select(pane: Pane, label: string): Promise<void> {
   for (let at = 0, line = await selected(); !line.startsWith(label); at += 1, line = await selected()) {
     if (at > maxLines) throw new Error(`${label} is not in the menu:\n${await pane.shows(/^/)}`);
     pane.press('Down');
-    await pane.shows(new RegExp(`❯ (?!${line.trimEnd().replace(/[^\w\s]/g, '\\$&')} *\n)`));
+    await pane.shows(new RegExp(`❯ (?!${RegExp.escape(line.trimEnd())} *\n)`));
   }
   pane.press('Enter');
 }

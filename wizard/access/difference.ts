@@ -11,6 +11,7 @@ import {
 import { rootUserAndRole } from '../plan/plan.js';
 import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.js';
 import { formatNames, pluralize, quoteIfNeeded } from '../util/format.js';
+import { groupsOf } from '../util/groups.js';
 import type { AccessDifference } from './access-difference.js';
 import { accessInEffect, compareAccess, type DatedRole, type UserComparison } from './comparison.js';
 import type { AccessFacts } from './desired/facts.js';
@@ -114,18 +115,6 @@ export function describeEnd({ change, until, previousUntil }: DatedChange): stri
 const limitsPermanentAccess = ({ change, previousUntil }: AccessDifference): boolean =>
   change === 'keeps' && previousUntil === undefined;
 
-function groupBy<Item>(
-  items: readonly Item[],
-  keyOf: (item: Item) => readonly unknown[],
-): (readonly [Item, ...Item[]])[] {
-  const groups = new Map<string, [Item, ...Item[]]>();
-  for (const item of items) {
-    const key = JSON.stringify(keyOf(item));
-    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item]);
-  }
-  return [...groups.values()];
-}
-
 const maxLines = 20;
 
 /**
@@ -134,12 +123,12 @@ const maxLines = 20;
  */
 export function describeDifference(difference: readonly AccessDifference[]): readonly string[] {
   const entries = difference.filter((entry) => !limitsPermanentAccess(entry));
-  const changes = groupBy(entries, (entry) => [entry.change, entry.access, describeEnd(entry)]).map((same) => ({
+  const changes = groupsOf(entries, (entry) => [entry.change, entry.access, describeEnd(entry)]).map((same) => ({
     subject: `${same.length > 1 ? 'each of ' : ''}${formatNames(same.map(({ user }) => user))} ${same[0].change}`,
     access: same[0].access,
     end: describeEnd(same[0]),
   }));
-  const lines = groupBy(changes, ({ subject, end }) => [subject, end]).map(
+  const lines = groupsOf(changes, ({ subject, end }) => [subject, end]).map(
     (same) => `${same[0].subject} ${same.map(({ access }) => access).join(', ')}${same[0].end}`,
   );
   return lines.length > maxLines

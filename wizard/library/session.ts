@@ -15,7 +15,6 @@ import { reopenWorkspace } from '../members/workspace.js';
 import type { ChangeEffects } from '../operations/guard.js';
 import { guardChange } from '../operations/guard.js';
 import { ensureRootKit } from '../operations/root-kit.js';
-import { combineSignals } from '../util/combine-signals.js';
 import { type ExitCode, exitCodes, WizardError } from '../util/errors/errors.js';
 import { withDir } from '../util/errors/hints.js';
 import { addStoreHint } from '../util/errors/store-hints.js';
@@ -42,7 +41,7 @@ export function withSession<Result>(
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   const { dir, caPassphrase, onWarning = () => {} } = options;
-  const signal = combineSignals([options.signal, call.signal].filter((each) => each !== undefined));
+  const signal = AbortSignal.any([options.signal, call.signal].filter((each) => each !== undefined));
   const session: Session = {
     dir,
     signal,

@@ -17,8 +17,8 @@ function commonObstacles({ engine }: PlanParts): Finding[] {
   const obstacles: Finding[] = [];
   if (!supportsMlDsa())
     obstacles.push({
-      what: `needs ${mlDsaRequirement}; this is ${process.versions.node} with OpenSSL ${process.versions.openssl}`,
-      hint: `install a later Node.js, or ${classicalHint}`,
+      what: `needs ${mlDsaRequirement}; this one has OpenSSL ${process.versions.openssl}`,
+      hint: `install Node.js from https://nodejs.org, or ${classicalHint}`,
     });
   if (engine === 'etcd')
     obstacles.push({

@@ -1,21 +1,10 @@
-// Shortens the loading of the bundle, which is most of the time of a command such as `status`. Node.js 20 has neither
-// API.
+// Shortens the loading of the bundle, which is most of the time of a command such as `status`.
 
 import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
-import Module from 'node:module';
+import { enableCompileCache, registerHooks } from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { version } from '../version.js';
-
-type Resolve = (specifier: string, context: { readonly parentURL?: string }) => object;
-
-/** The project has the types of Node.js 20. */
-interface NewerApis {
-  enableCompileCache?(folder: string): unknown;
-  registerHooks?(hooks: { resolve(...args: [...Parameters<Resolve>, next: Resolve]): object }): unknown;
-}
-
-const nodeModule = Module as NewerApis;
 
 export const cacheFolder = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorate');
 
@@ -28,11 +17,11 @@ const isOwn = (path: string): boolean => statSync(path).uid === process.geteuid?
 function enableCodeCache(): void {
   const folder = join(cacheFolder(), 'code', version());
   try {
-    if (nodeModule.enableCompileCache === undefined || !isOwn(homedir())) return;
+    if (!isOwn(homedir())) return;
     // Only one version's code is kept.
     if (!existsSync(folder)) rmSync(dirname(folder), { recursive: true, force: true });
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (isOwn(folder) && (statSync(folder).mode & 0o077) === 0) nodeModule.enableCompileCache(folder);
+    if (isOwn(folder) && (statSync(folder).mode & 0o077) === 0) enableCompileCache(folder);
   } catch {
     // Without a home folder that can be written, the code is compiled each time.
   }
@@ -40,7 +29,7 @@ function enableCodeCache(): void {
 
 /** The parts of the bundle import each other some 1,700 times, and Node.js would ask the file system for each. */
 function resolvePartsDirectly(bundle: string): void {
-  nodeModule.registerHooks?.({
+  registerHooks({
     resolve(specifier, context, nextResolve) {
       const isPart = /^\.\/\w+\.js$/.test(specifier) && context.parentURL?.replace(/[^/]*$/, '') === bundle;
       if (!isPart) return nextResolve(specifier, context);

@@ -9,7 +9,7 @@ import { type Rate, TokenBucket } from '../flow/token-bucket.js';
 import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.js';
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
 import type { Status } from '../grpc-headers.js';
-import { cancellationLimit, canRaiseResetLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.js';
+import { cancellationLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.js';
 import { isDisconnected, TerminationDetector } from './termination.js';
 
 /** A long-running call that the server can abort. */
@@ -20,10 +20,6 @@ interface LastingCall {
 
 /** The error codes of a socket whose client has disconnected abruptly. */
 const hangUpCodes = new Set(['ECONNRESET', 'EPIPE']);
-
-const cancellationHint = canRaiseResetLimit
-  ? "check the client's timeouts and retries"
-  : 'run the member with Node.js 22.10 or later, which allows more';
 
 /** What all connections of a member share. */
 interface ConnectionParts {
@@ -120,9 +116,9 @@ export class Connection {
   limitCancellation(stream: ServerHttp2Stream, isStreaming: boolean): void {
     stream.on('close', () => {
       if (!stream.aborted && stream.rstCode === constants.NGHTTP2_NO_ERROR) return;
-      if (cancellationLimit.exemptsAnsweredStreams && isStreaming && stream.headersSent) return;
+      if (isStreaming && stream.headersSent) return;
       if (this.#session.closed || this.#session.destroyed || this.#cancellations.take(performance.now())) return;
-      this.#logClosed('the client cancels too many calls', cancellationHint);
+      this.#logClosed('the client cancels too many calls', "check the client's timeouts and retries");
       this.close();
     });
   }

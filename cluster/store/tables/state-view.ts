@@ -15,11 +15,11 @@ export class StateView {
   readonly index: Index;
   /** Read-only tables; writing throws. */
   readonly table: TableSource;
+  readonly #closing = Promise.withResolvers<void>();
   /** Resolves once the view is closed. */
-  readonly closed: Promise<void>;
+  readonly closed: Promise<void> = this.#closing.promise;
   readonly #transaction: Transaction;
   readonly #file: PageFile;
-  #settle: () => void = () => {};
   #open = true;
   #revoked = false;
 
@@ -28,9 +28,6 @@ export class StateView {
     this.index = index;
     this.#file = file;
     this.#transaction = transaction;
-    this.closed = new Promise((resolve) => {
-      this.#settle = resolve;
-    });
     this.table = (name) => new ViewedTable(rowsOf(name), () => this.#readable());
   }
 
@@ -57,7 +54,7 @@ export class StateView {
     this.#open = false;
     this.#transaction.done();
     this.#file.close();
-    this.#settle();
+    this.#closing.resolve();
   }
 
   #readable(): Transaction {

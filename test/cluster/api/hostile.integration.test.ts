@@ -45,7 +45,7 @@ test('any bytes as a request get a gRPC status, and never an internal error', as
       client.makeUnaryRequest(path, asIs, asIs, Buffer.from(bytes), (error) => resolve(error?.details ?? 'OK'));
     });
   await fc.assert(
-    fc.asyncProperty(fc.constantFrom(...unary), hostileBytes, async (path, bytes) => {
+    fc.property(fc.constantFrom(...unary), hostileBytes, async (path, bytes) => {
       t.not(await ask(path, bytes), 'internal error', `${path} ${Buffer.from(bytes).toString('hex')}`);
     }),
     { numRuns: 2000 },

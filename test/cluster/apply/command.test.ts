@@ -122,8 +122,8 @@ const caller = fc.option(fc.record({ user: text, authRevision: fc.integer({ min:
 });
 const proposal = fc.record({ proposer: id, sequence: fc.maxSafeNat() });
 
-test('every command is decoded as it was encoded', (t) => {
-  fc.assert(
+test('every command is decoded as it was encoded', async (t) => {
+  await fc.assert(
     fc.property(fc.record({ proposal, caller, action }, { noNullPrototype: true }), (command) => {
       const read = decodeCommand(Uint8Array.from(encodeCommand(command)), index(1));
       t.deepEqual(plain(read), plain(command));

@@ -164,7 +164,7 @@ const anyAction: fc.Arbitrary<Action> = fc.oneof(
 test('after any operations, the keys of a lease are those that refer to it', async (t) => {
   const replica = await openReplica(t);
   let at = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyAction, (action) => {
       at += 1;
       replica.apply(commandEntry(at, action));

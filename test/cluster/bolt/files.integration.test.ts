@@ -83,7 +83,7 @@ test('any rows are read back', async (t) => {
     .uniqueArray(fc.tuple(bytes(80), bytes(900)), { selector: ([key]) => Buffer.from(key).toString('latin1') })
     .map((all) => all.sort(([a], [b]) => Buffer.compare(a, b)));
   await fc.assert(
-    fc.asyncProperty(rows, async (all) => {
+    fc.property(rows, async (all) => {
       const latin = all.map((each) => each.map((part) => Buffer.from(part).toString('latin1')));
       t.deepEqual(readAll(await boltFile(t, { key: all }, 512)), { key: latin });
     }),

@@ -12,7 +12,7 @@ const ends = {
 for (const [how, end] of Object.entries(ends))
   test(`a call that the server ends ${how} is a lost connection, and a write is not repeated`, async (t) => {
     let calls = 0;
-    const server = createServer().on('stream', (stream) => {
+    const server = createServer().on('stream', (stream: ServerHttp2Stream) => {
       calls += 1;
       end(stream.resume());
     });

@@ -166,8 +166,8 @@ function modelledOperations(t: ExecutionContext) {
   };
 }
 
-test('after any operations exactly the leases past their deadline expire', (t) => {
-  fc.assert(
+test('after any operations exactly the leases past their deadline expire', async (t) => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 100 }), (steps) => {
       const operations = modelledOperations(t);
       for (const [kind, which, seconds] of steps) operations[kind](which, seconds);

@@ -179,7 +179,7 @@ const survivesAnyOpening = test.macro(async (t, scheme: string) => {
     fc.uint8Array({ maxLength: 60 }).map((bytes) => Buffer.from(bytes)),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(piece, { maxLength: 6 }), fc.boolean(), async (pieces, waits) => {
+    fc.property(fc.array(piece, { maxLength: 6 }), fc.boolean(), async (pieces, waits) => {
       const socket = await rawConnection(at, anyServer);
       socket.write(waits ? opening : Buffer.concat([opening, acknowledged, ...pieces]));
       await once(socket, 'data');

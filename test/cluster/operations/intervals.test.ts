@@ -79,12 +79,12 @@ test('do not cover an empty request outside a range', containment, [['a', 'z']],
 test('on no keys cover nothing', containment, [['d', 'b']], ['c'], false);
 test('without any range cover nothing', containment, [], ['c'], false);
 
-test('the union contains a key exactly when one of its parts does', (t) => {
+test('the union contains a key exactly when one of its parts does', async (t) => {
   const key = fc.stringMatching(/^[abc]{1,3}$/);
   const words = fc.tuple(key, fc.option(fc.oneof(key, fc.constant('\0')), { nil: undefined }));
   const holds = ([from, end]: readonly [string, string | undefined], one: string) =>
     end === undefined ? one === from : one >= from && (end === '\0' || one < end);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(words, { maxLength: 8 }), key, (parts, one) => {
       const merged = union(parts.map(([from, end]) => intervalOf(keys(from, end))));
       t.is(
@@ -102,8 +102,8 @@ const interval = fc
   .map(([from, to]) => ({ from, to }));
 const set = fc.array(interval, { maxLength: 6 }).map(union);
 
-test('a set holds what any of its intervals holds, and is written in one way only', (t) => {
-  fc.assert(
+test('a set holds what any of its intervals holds, and is written in one way only', async (t) => {
+  await fc.assert(
     fc.property(fc.array(interval, { maxLength: 6 }), anyKey, (intervals, probe) => {
       const whole = union(intervals);
       const held = intervals.some(({ from, to }) => from <= probe && (to === undefined || probe < to));
@@ -117,8 +117,8 @@ test('a set holds what any of its intervals holds, and is written in one way onl
   t.pass();
 });
 
-test('a difference holds what the one has and the other has not', (t) => {
-  fc.assert(
+test('a difference holds what the one has and the other has not', async (t) => {
+  await fc.assert(
     fc.property(set, set, anyKey, (a: IntervalSet, b: IntervalSet, probe) => {
       const difference = subtractIntervals(a, b);
       const normal = JSON.stringify(union(difference)) === JSON.stringify(difference);

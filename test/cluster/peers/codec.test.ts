@@ -63,8 +63,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   simple('transfer-leader', { transferee: anyId }),
 );
 
-test('every message is decoded as it was encoded', (t) => {
-  fc.assert(
+test('every message is decoded as it was encoded', async (t) => {
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 6 }), (messages) => {
       t.deepEqual(decodeBatch(encodeBatch(messages), from, to), messages);
     }),

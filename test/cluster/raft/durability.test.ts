@@ -41,9 +41,9 @@ test('reports of unknown writes, or of writes from before a snapshot, are ignore
   t.is(reached(durability), 0);
 });
 
-test('after any writes, the durable index is what the disk has and no pending write will change', (t) => {
+test('after any writes, the durable index is what the disk has and no pending write will change', async (t) => {
   const writes = fc.array(fc.tuple(fc.nat(6), fc.integer({ min: 1, max: 4 })), { minLength: 1, maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, (lengths) => {
       const durability = new DurableIndexTracker(index(0));
       const taken: { first: number; last: number; at: number }[] = [];

@@ -10,11 +10,11 @@ const leadersOf = (cluster: SimulatedCluster): number[] =>
   [...cluster.members.values()].flatMap(({ id, up, raft }) => (up && raft.role === 'leader' ? [Number(id)] : []));
 
 for (const size of [3, 5])
-  test(`${size} members replace a stopped leader in one term and without a tick, in whatever order they notice`, (t) => {
+  test(`${size} members replace a stopped leader in one term and without a tick, in whatever order they notice`, async (t) => {
     const followers = Array.from({ length: size - 1 }, (_, at) => at + 2);
     const order = fc.shuffledSubarray(followers, { minLength: followers.length });
     const behind = fc.subarray(followers, { maxLength: (size - 1) / 2 });
-    fc.assert(
+    await fc.assert(
       fc.property(order, behind, fc.boolean(), (noticing, lagging, isAtOnce) => {
         const cluster = new SimulatedCluster(size);
         cluster.elect(1);

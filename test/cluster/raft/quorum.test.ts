@@ -24,10 +24,10 @@ test('a majority has reached the median value', (t) => {
   }
 });
 
-test("for any values, the quorum's value is the highest that a majority of both halves has reached", (t) => {
+test("for any values, the quorum's value is the highest that a majority of both halves has reached", async (t) => {
   const half = fc.uniqueArray(fc.integer({ min: 1, max: 7 }), { minLength: 1, maxLength: 5 });
   const values = fc.array(fc.nat(9), { minLength: 8, maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(half, fc.option(half), values, (voters, outgoing, of) => {
       const valueAt = (id: number | bigint) => of[Number(id)] ?? 0;
       const has = (group: number[], value: number) =>

@@ -36,7 +36,7 @@ const step = fc.record({
 for (const prefixBytes of [1, 959, 3000])
   test(`reads across deleted keys find the keys of their revision, with a prefix of ${prefixBytes} bytes`, async (t) => {
     const keyOf = (n: number): string => `${'p'.repeat(prefixBytes)}${100 + n}`;
-    const property = fc.asyncProperty(fc.array(step, { minLength: 40 }), async (steps) => {
+    const property = fc.property(fc.array(step, { minLength: 40 }), async (steps) => {
       const { backend, kv } = await freshStore(t);
       const change = <Result>(work: () => Result): Result => backend.transact(index(1), work);
       let live = Array.from({ length: keys }, (_, n) => n);

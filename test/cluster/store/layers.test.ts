@@ -29,7 +29,7 @@ test('runs of writes in all layers read as one table, and keep its checksum', as
   const table = backend.table('rows');
   const model = memoryTables()('rows');
   let committed = Promise.resolve();
-  for (const [n, { first, length, deletes, commit, range }] of fc.sample(step, { numRuns: 500 }).entries()) {
+  for (const [n, { first, length, deletes, commit, range }] of (await fc.sample(step, { numRuns: 500 })).entries()) {
     const keys = Array.from({ length }, (_, offset) => keyAt(first + offset));
     const write = (to: Table, key: Buffer): void => (deletes ? to.delete(key) : to.put(key, Buffer.from(`${n}`)));
     for (const key of keys) {

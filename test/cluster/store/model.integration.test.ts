@@ -6,7 +6,7 @@ import { ClusterError } from '../../../cluster/errors.js';
 import { index, revision } from '../../../cluster/numbers.js';
 import type { Compare, KeyRange, Operation, Range } from '../../../cluster/operations/kv.js';
 import { Backend, checkOverlaps, Kv } from '../../../cluster/store/index.js';
-import { fc } from '../../support/fast-check.js';
+import { checkProperty, fc } from '../../support/fast-check.js';
 import { Model, Refused } from './model.js';
 import { bytes, del, get, put, txn } from './operations.js';
 
@@ -268,8 +268,8 @@ const agrees = test.macro({
     const folder = await mkdtemp(join(tmpdir(), 'quorate-store-'));
     t.teardown(() => rm(folder, { recursive: true }));
     let run = 0;
-    const result = await fc.check(
-      fc.asyncProperty(fc.array(life, { minLength: 10, maxLength: 70, size: 'max' }), async (steps) => {
+    const result = await checkProperty(
+      fc.property(fc.array(life, { minLength: 10, maxLength: 70, size: 'max' }), async (steps) => {
         const path = join(folder, `${++run}.mdb`);
         const subject = new Subject(await Backend.open({ path, inline }), path, inline);
         try {

@@ -51,8 +51,8 @@ const record: fc.Arbitrary<RevisionRecord> = fc
     ),
   );
 
-test('a head is decoded as it was encoded, completely or only the part that most reads need', (t) => {
-  fc.assert(
+test('a head is decoded as it was encoded, completely or only the part that most reads need', async (t) => {
+  await fc.assert(
     fc.property(fc.oneof(first, later), (head) => {
       const row = encodeKeyHead(head);
       t.deepEqual(decodeKeyHead(row), head);
@@ -62,8 +62,8 @@ test('a head is decoded as it was encoded, completely or only the part that most
   );
 });
 
-test('a record is decoded as it was encoded, completely or only its value', (t) => {
-  fc.assert(
+test('a record is decoded as it was encoded, completely or only its value', async (t) => {
+  await fc.assert(
     fc.property(record, (written) => {
       const row = encodeRecord(written);
       t.deepEqual(decodeRecord(row), written);

@@ -88,7 +88,7 @@ const anyChange = fc.constantFrom(
   op.disable,
 );
 
-test('after any changes of access, exactly the permitted watchers remain', (t) => {
+test('after any changes of access, exactly the permitted watchers remain', async (t) => {
   const anyStep = fc.tuple(fc.constantFrom('ann', 'root', undefined), anyChange);
   const property = fc.property(fc.array(anyStep, { minLength: 15 }), (steps) => {
     const { grants, stream, watchIfPermitted, apply } = createScene();
@@ -101,7 +101,7 @@ test('after any changes of access, exactly the permitted watchers remain', (t) =
       );
     });
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 500 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 500 }));
 });
 
 test("a change of another user's access does not check a watcher again", (t) => {

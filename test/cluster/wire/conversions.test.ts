@@ -70,8 +70,8 @@ const { txn } = fc.letrec<{ txn: Txn; operation: Operation }>((tie) => ({
   }),
 }));
 
-test('any transaction is decoded as it was encoded', (t) => {
-  fc.assert(
+test('any transaction is decoded as it was encoded', async (t) => {
+  await fc.assert(
     fc.property(txn, (given) => {
       const wire = etcdserverpb.TxnRequest.encode(txnToProto(given)).finish();
       t.deepEqual(txnFromProto(etcdserverpb.TxnRequest.decode(wire)), given);

@@ -16,8 +16,8 @@ const keyValue = fc.record({
   lease: fc.oneof(fc.constant(0n), fc.bigInt()).map(leaseId),
 });
 
-test('the keys of a range are encoded as protobufjs encodes them', (t) => {
-  for (const kvs of fc.sample(fc.array(keyValue), { numRuns: 300 })) {
+test('the keys of a range are encoded as protobufjs encodes them', async (t) => {
+  for (const kvs of await fc.sample(fc.array(keyValue), { numRuns: 300 })) {
     const expected = etcdserverpb.RangeResponse.encode({ kvs: kvs.map(keyValueMessage) }).finish();
     t.true(encodeRangeKvs(kvs).equals(expected));
   }

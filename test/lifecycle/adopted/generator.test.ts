@@ -1,12 +1,12 @@
 import test from 'ava';
-import { fc } from '../../support/fast-check.js';
+import { checkProperty, fc } from '../../support/fast-check.js';
 import { AdoptedArbitrary } from './generator.js';
 import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
 import { possibleSetups, type Setup, wordsOf } from './setup.js';
 import { longSequences, quickSequences } from './written.js';
 
 const random = new AdoptedArbitrary({ length: 12 });
-const sample = fc.sample(random, { seed: 1, numRuns: 200 });
+const sample = (): Promise<Sequence[]> => fc.sample(random, { seed: 1, numRuns: 200 });
 const written = [...quickSequences, ...longSequences].map(({ text }) => parseSequence(text));
 
 const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);
@@ -32,27 +32,27 @@ test('the only pairs of choices that are not possible are those with which the a
   for (const pair of impossible) t.false(allPairs.includes(pair), pair);
 });
 
-for (const [kind, sequences] of Object.entries({ written, random: sample })) {
-  test(`${kind} sequences have every possible pair of choices`, (t) => {
-    const covered = new Set(sequences.flatMap(({ setup }) => pairsIn(setup)));
+for (const [kind, sequences] of Object.entries({ written: async () => written, random: sample })) {
+  test(`${kind} sequences have every possible pair of choices`, async (t) => {
+    const covered = new Set((await sequences()).flatMap(({ setup }) => pairsIn(setup)));
     t.deepEqual(
       allPairs.filter((pair) => !covered.has(pair)),
       [],
     );
   });
 
-  test(`${kind} sequences contain every operation`, (t) => {
-    t.deepEqual([...new Set(sequences.flatMap(namesIn))].toSorted(), operationNames.toSorted());
+  test(`${kind} sequences contain every operation`, async (t) => {
+    t.deepEqual([...new Set((await sequences()).flatMap(namesIn))].toSorted(), operationNames.toSorted());
   });
 }
 
-test('a generated sequence can be replayed from its text', (t) => {
-  for (const sequence of sample) t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
+test('a generated sequence can be replayed from its text', async (t) => {
+  for (const sequence of await sample()) t.deepEqual(parseSequence(formatSequence(sequence)), sequence);
 });
 
-test('a failing sequence on an adopted cluster shrinks to the steps that matter', (t) => {
+test('a failing sequence on an adopted cluster shrinks to the steps that matter', async (t) => {
   const hasNoBug = (sequence: Sequence): boolean => !/remove.*grant/.test(namesIn(sequence).join(' '));
-  const { counterexample } = fc.check(fc.property(random, hasNoBug), { seed: 1 });
+  const { counterexample } = await checkProperty(fc.property(random, hasNoBug), { seed: 1 });
   t.deepEqual(counterexample?.map(namesIn), [['adopt', 'remove', 'grant']]);
 });
 

@@ -101,15 +101,15 @@ function desiredAccess(store: UsersAndRoles, { roles, users }: UsersAndRoles, pr
   return decide(facts, { level: prune ? 'prune' : 'exact' }).target;
 }
 
-test('the steps reach the declared access, and never grant a permission that a user has neither before nor after', (t) => {
-  fc.assert(
-    fc.property(access, access, fc.boolean(), fc.infiniteStream(fc.nat(9)), (live, declared, prune, numbers) => {
+test('the steps reach the declared access, and never grant a permission that a user has neither before nor after', async (t) => {
+  await fc.assert(
+    fc.property(access, access, fc.boolean(), fc.iterator(fc.nat(9)), (live, declared, prune, numbers) => {
       const wanted = desiredAccess(live, declared, prune);
       const allowed = names.map((name) =>
         unionPermissions(effectiveUserPermissions(live, name), effectiveUserPermissions(wanted, name)),
       );
       let state = live;
-      for (const step of inSomeOrder(orderSteps(live, wanted), (below) => numbers.next().value % below)) {
+      for (const step of inSomeOrder(orderSteps(live, wanted), (below) => (numbers.next().value ?? 0) % below)) {
         state = take(state, step);
         for (const [at, name] of names.entries()) {
           if (!coversPermissions(allowed[at] as never, effectiveUserPermissions(state, name))) return false;
@@ -125,8 +125,8 @@ test('the steps reach the declared access, and never grant a permission that a u
   t.pass();
 });
 
-test('a permission that a role has before and after a change is kept at every step', (t) => {
-  fc.assert(
+test('a permission that a role has before and after a change is kept at every step', async (t) => {
+  await fc.assert(
     fc.property(permissions, permissions, (has, wanted) => {
       const users = new Map([['ann', ['r1']]]);
       const live: UsersAndRoles = { roles: new Map([['r1', has]]), users };

@@ -36,8 +36,8 @@ for (const [title, own, other, relation, isSuperseded] of [
     t.deepEqual([compareCopies(own, other), isSupersededBy(own, other)], [relation, isSuperseded]);
   });
 
-test('the latest copies of any tree are its leaves, the deepest first', (t) => {
-  fc.assert(
+test('the latest copies of any tree are its leaves, the deepest first', async (t) => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(), { maxLength: 25, size: 'max' }), (picks) => {
       const copies = [root];
       const leaves = new Set(copies);

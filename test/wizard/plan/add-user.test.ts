@@ -56,10 +56,10 @@ for (const [what, rest] of [
   });
 }
 
-test('adding a user with any name and roles adds one line to a printed plan, and changes no other', (t) => {
+test('adding a user with any name and roles adds one line to a printed plan, and changes no other', async (t) => {
   const plan = printPlan(samplePlan('included', 'local', 3));
   const word = fc.string({ unit: 'grapheme', minLength: 1, maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(word, fc.array(word, { maxLength: 3 }), (name, roles) => {
       const text = withUser(plan, { name, roles });
       const removed = new Set(plan.split('\n'));

@@ -60,14 +60,14 @@ for (const [names, said] of [
   });
 }
 
-test("a name's confusable skeleton ignores case and Unicode normalization, and is idempotent", (t) => {
-  fc.assert(
+test("a name's confusable skeleton ignores case and Unicode normalization, and is idempotent", async (t) => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 30 }), (name) => {
       const forms = ['NFC', 'NFD', 'NFKC', 'NFKD'].map((form) => confusableSkeleton(name.normalize(form)));
       return new Set(forms).size === 1;
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.stringMatching(/^[a-zA-Z0-9._@-]{1,30}$/), (name) => {
       return (
         confusableSkeleton(name.toUpperCase()) === confusableSkeleton(name) &&
@@ -78,10 +78,10 @@ test("a name's confusable skeleton ignores case and Unicode normalization, and i
   t.pass();
 });
 
-test('accepted user names are in NFKC form, without white space or invisible characters', (t) => {
+test('accepted user names are in NFKC form, without white space or invisible characters', async (t) => {
   const letters = fc.string({ unit: 'binary', minLength: 1, maxLength: 12 });
   const mixed = fc.string({ unit: fc.constantFrom(...'abАаеΑα0٣ﬁ\u0301 \u200d\u202e\0é'), minLength: 1, maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(letters, mixed), (name) => {
       if (userNameRule(name) !== undefined) return true;
       return name === name.normalize('NFKC') && !/[\s/\\]|(?![\u200c\u200d])\p{C}|[a-zé]\p{M}*\u200d/u.test(name);

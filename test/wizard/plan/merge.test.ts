@@ -87,8 +87,8 @@ const grantsOf = (plan: unknown): string[] =>
     roles.map((role) => `${name} ${role}`),
   );
 
-test('a merge returns no grant that either side has removed, and loses none without a conflict', (t) => {
-  fc.assert(
+test('a merge returns no grant that either side has removed, and loses none without a conflict', async (t) => {
+  await fc.assert(
     fc.property(usersWithRoles, usersWithRoles, usersWithRoles, (base, ours, theirs) => {
       const { value, conflicts } = mergeEdits({ base, ours, theirs });
       const [before, one, other] = [grantsOf(base), grantsOf(ours), grantsOf(theirs)];

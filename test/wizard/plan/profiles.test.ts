@@ -76,7 +76,7 @@ test('a duplicate profile name is reported at its second occurrence', (t) => {
   t.deepEqual(findings, ['pki.profiles.1.name: "batch" is already the name of pki.profiles[0]']);
 });
 
-test('no custom profile can sign certificates or exceed the maximum lifetime of a leaf', (t) => {
+test('no custom profile can sign certificates or exceed the maximum lifetime of a leaf', async (t) => {
   const words = fc.constantFrom(
     'serverAuth',
     'clientAuth',
@@ -102,7 +102,7 @@ test('no custom profile can sign certificates or exceed the maximum lifetime of 
   ];
   const profile = fc.dictionary(fc.constantFrom(...fields), value, { maxKeys: 6 });
   let taken = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(profile, (declared) => {
       const plan = planWith(declared);
       if (findingsOf(plan).length > 0) return true;

@@ -56,8 +56,8 @@ const edit = fc.record({
   indent: fc.constantFrom('  ', '    '),
 });
 
-test('random edits give the wanted value, and leave the lines of untouched entries as they were', (t) => {
-  fc.assert(
+test('random edits give the wanted value, and leave the lines of untouched entries as they were', async (t) => {
+  await fc.assert(
     fc.property(edit, ({ slots, appended, newline, indent }) => {
       const entries = slots.map(({ before, form }, at) =>
         linesOf({ name: `u${at}`, ...before }, form).map((line) => indent + line + newline),

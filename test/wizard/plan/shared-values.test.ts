@@ -183,9 +183,9 @@ const headings = { members: 'members:\n', roles: 'access:\n  roles:\n', users: '
 const entriesOf = (plan: Entry, list: List): Entry[] => (list === 'members' ? plan.members : plan.access[list]);
 
 for (const [title, { list, apply }] of Object.entries(edits))
-  test(`anchors, aliases and merge keys: ${title}, and leave the other entries as they are`, (t) => {
+  test(`anchors, aliases and merge keys: ${title}, and leave the other entries as they are`, async (t) => {
     const shapes = fc.array(entry, { minLength: 2, maxLength: 5, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(shapes, fc.nat(), fc.constantFrom('\n', '\r\n'), (entries, choice, newline) => {
         const anchors: Anchors = new Map();
         const written = entries.map((each, at) => writeEntry(list, at, each, anchors).replaceAll('\n', newline));

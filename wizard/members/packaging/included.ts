@@ -3,7 +3,6 @@
 
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
-import { mlDsaRequirement, supportsMlDsa } from '#pki';
 import { WizardError } from '../../util/errors/errors.js';
 import { parseJson } from '../../util/input.js';
 import { imageName, version } from '../../version.js';
@@ -66,14 +65,6 @@ function nodeVersionIn(files: readonly TarEntry[]): string {
   return /pkg:generic\/node@([\d.]+)/.exec(texts.join())?.[1] ?? 'unknown';
 }
 
-function requireMlDsaSupport({ needsMlDsa }: ReleaseRequest, node: string): void {
-  if (needsMlDsa !== true || supportsMlDsa({ node })) return;
-  const what = `the plan's ML-DSA keys need ${mlDsaRequirement}, and the release for the hosts has Node.js ${node}`;
-  throw new WizardError('engine-missing', what, {
-    hint: 'name a later one with --node, or leave out --node and --program',
-  });
-}
-
 /**
  * Returns the hosts' release and how much of it stays, or undefined if nothing does.
  * @param start - The start of the ids of Quorate's own releases.
@@ -113,7 +104,6 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
   const { program, service } = request;
   if (program !== undefined) {
     const build = await readBuild(program);
-    requireMlDsaSupport(request, build.nodeVersion);
     warnOfOutdatedNode(build.nodeVersion, request);
     const code = { version: build.version, codeId: bytesAt(build.files, codeIdPath).toString().trim() };
     return { ...(await toRelease(build, service)), isChosen: !isSameCode(code, ownCode()) };
@@ -122,7 +112,6 @@ export async function includedRelease(request: ReleaseRequest): Promise<Release>
   if (found?.reuse === 'release') return keepOrCopy(found.deployed);
   const platform = await (found === undefined ? choosePlatform(request) : platformOfDeployed(found.deployed, request));
   const { architecture, nodeVersion } = platform;
-  requireMlDsaSupport(request, nodeVersion);
   await requireWorkingRelease(platform);
   if (lastBuilt?.platform !== platform || lastBuilt.service !== service) {
     const build = { version: version(), architecture, nodeVersion, files: releaseFiles(platform) };

@@ -1,7 +1,7 @@
 // Which Node.js belongs on servers. Pure.
 
 /** Fixed, so that one version of Quorate gives every administrator the same release. */
-export const defaultNodeVersion = '24.24.0';
+export const defaultNodeVersion = '26.15.1';
 
 export const defaultNodeMajor = Number.parseInt(defaultNodeVersion, 10);
 
@@ -9,11 +9,11 @@ export const isOlderVersion = (version: string, than: string): boolean =>
   version.localeCompare(than, 'en', { numeric: true }) < 0;
 
 /** The oldest that Quorate runs on: `engines` in package.json. */
-export const minNodeVersion = '20.19';
+export const minNodeVersion = '26';
 
 export const isSupportedNode = (version: string): boolean => !isOlderVersion(version, minNodeVersion);
 
-/** A higher major version says nothing: 26.0.0 lacks the fixes of later 24.x releases. */
+/** A higher major version says nothing: 27.0.0 lacks the fixes of later 26.x releases. */
 export const isKnownPatchedNode = (version: string): boolean =>
   Number.parseInt(version, 10) === defaultNodeMajor && !isOlderVersion(version, defaultNodeVersion);
 

@@ -64,7 +64,7 @@ function loadNativeModules(): readonly string[] {
     try {
       require(name);
     } catch {
-      // The module is for another platform, or is an ES module, which Node.js 20 can't require().
+      // The module is for another platform.
     }
   }
   // Otherwise the report does a reverse DNS lookup for every connection.

@@ -75,8 +75,6 @@ export interface ReleaseRequest extends ReleaseOptions {
   readonly lastNodeVersion?: string | undefined;
   /** Whether members were deployed without a record of their version. */
   readonly hasUnrecordedVersion?: boolean;
-  /** Whether its Node.js has to support ML-DSA. */
-  readonly needsMlDsa?: boolean;
   /** The name of the folder in /opt, or of the image. */
   readonly service: string;
   readonly signal: AbortSignal;
@@ -101,7 +99,7 @@ export function memoizeArchive(pack: () => Promise<Uint8Array>): () => Promise<A
   };
 }
 
-/** `0.1.0 (ab12cd34, Node.js 24.1.0)`: builds of one version differ in their hash. */
+/** `0.1.0 (ab12cd34, Node.js 26.1.0)`: builds of one version differ in their hash. */
 export function formatRelease({ id, version, nodeVersion }: ReleaseName): string {
   const [, build] = /[-@]([0-9a-f]{8})$/.exec(id) ?? [];
   const node = nodeVersion === undefined ? '' : `, Node.js ${nodeVersion}`;

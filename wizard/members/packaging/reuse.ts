@@ -1,6 +1,5 @@
 // Decides how much of the release on the hosts stays. Pure.
 
-import { supportsMlDsa } from '#pki';
 import { isOlderVersion, isSupportedNode } from './node-versions.js';
 import type { DeployedRelease, ReleaseRequest } from './release.js';
 
@@ -23,14 +22,9 @@ export const isStillChosen = (chosenWith: string | undefined, ownVersion: string
   chosenWith !== undefined && !isOlderVersion(chosenWith, ownVersion);
 
 /** @param own - The Quorate that runs the command. */
-export function chooseReuse(
-  deployed: ReuseFacts,
-  { node, needsMlDsa }: Pick<ReleaseRequest, 'node' | 'needsMlDsa'>,
-  own: Code,
-): Reuse {
+export function chooseReuse(deployed: ReuseFacts, { node }: Pick<ReleaseRequest, 'node'>, own: Code): Reuse {
   const { nodeVersion } = deployed;
   if (nodeVersion === undefined || (node !== undefined && node.replace(/^v/, '') !== nodeVersion)) return 'nothing';
-  if (needsMlDsa === true && !supportsMlDsa({ node: nodeVersion })) return 'nothing';
   if (isSameCode(deployed, own)) return 'release';
   const isNewer = deployed.staysIfNewer && isOlderVersion(own.version, deployed.version);
   if (node === undefined && (isNewer || isStillChosen(deployed.chosenWith, own.version))) return 'release';

@@ -8,7 +8,6 @@ import { readRestoreRecord } from '../../dir/restore-record.js';
 import { waitOptions } from '../../dir/session.js';
 import { deleteRestoredData, markReplacingData } from '../../dir/staged-data.js';
 import type { Member } from '../../plan/plan.js';
-import { combineSignals } from '../../util/combine-signals.js';
 import { mapConcurrent } from '../../util/concurrent.js';
 import { WizardError } from '../../util/errors/errors.js';
 import { command } from '../../util/errors/hints.js';
@@ -191,7 +190,7 @@ export class RolloutExecutor {
 
   async #verify(names: readonly string[]): Promise<void> {
     const ended = new AbortController();
-    const signal = combineSignals([this.#workspace.signal, ended.signal]);
+    const signal = AbortSignal.any([this.#workspace.signal, ended.signal]);
     await Promise.race([
       this.#waitUntilHealthy(names, signal),
       ...names.map((name) => this.#driver.watchForFailure(name, signal)),

@@ -64,12 +64,7 @@ function readSettings(path: string, text: string): Setting[] {
 
 /** Groups the settings of a file, because a directive such as `Environment=` may be repeated. */
 function groupSettings(path: string, text: string): ReadonlyMap<string, readonly Setting[]> {
-  const groups = new Map<string, Setting[]>();
-  for (const setting of readSettings(path, text)) {
-    const key = `${setting.place} ${setting.name}`;
-    groups.set(key, [...(groups.get(key) ?? []), setting]);
-  }
-  return groups;
+  return Map.groupBy(readSettings(path, text), ({ place, name }) => `${place} ${name}`);
 }
 
 const rawValues = (group: readonly Setting[] = []): string => JSON.stringify(group.map(({ value }) => value));

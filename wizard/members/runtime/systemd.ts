@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { privateMode, publicMode } from '#pki';
 import { accessJobUnits, certificateUnits, directiveValues, hostScript, hostUpkeepUnits, memberUnit } from '#templates';
 import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../../dir/layout.js';
-import { usesMlDsa } from '../../plan/ml-dsa-checks.js';
 import {
   effectiveDirectives,
   effectiveSettings,
@@ -169,7 +168,6 @@ export function systemdRuntime(plan: Plan): Runtime {
         ...request,
         ...(hasOwnRelease && { program: undefined, node: undefined }),
         service,
-        needsMlDsa: usesMlDsa(plan),
       }),
     installSteps: () => systemdSteps(plan, layout, minSystemdVersion),
     restartLine: `systemctl restart ${service}; journalctl -eu ${service}`,

@@ -2,7 +2,6 @@ import type { RespondingMember } from '../../members/client/survey.js';
 import { compareVersions, type VersionComparison } from '../../members/engine/version-comparison.js';
 import { gatherVersions, type InstalledVersions } from '../../members/runtime/member-versions.js';
 import type { Workspace } from '../../members/workspace.js';
-import { combineSignals } from '../../util/combine-signals.js';
 
 /** A report does not wait longer for logins, because a firewall may drop them. */
 const loginTimeoutMs = 5_000;
@@ -16,7 +15,7 @@ async function readInstalled(
   const manager = await runtime.driver.manager(dir);
   if (plan.cluster.engine !== 'etcd' || (manager !== 'local' && manager !== 'ssh')) return undefined;
   const late = AbortSignal.timeout(loginTimeoutMs);
-  const session = { ...workspace, signal: combineSignals([workspace.signal, late]) };
+  const session = { ...workspace, signal: AbortSignal.any([workspace.signal, late]) };
   const members = plan.members.filter(({ name }) => responding.some(({ member }) => member.name === name));
   return runtime.driver.readInstalledVersions?.(session, members).catch((error: unknown) => {
     if (!late.aborted) throw error;

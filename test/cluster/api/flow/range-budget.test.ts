@@ -10,7 +10,7 @@ const limits = { connectionBytes: 10, allBytes: 100 };
 test('ranges of any size are all admitted, and at most one exceeds the budget', async (t) => {
   const request = fc.record({ bytes: fc.integer({ min: 1, max: 150 }), connection: fc.nat(5), order: fc.nat() });
   await fc.assert(
-    fc.asyncProperty(fc.array(request, { maxLength: 30 }), async (requests) => {
+    fc.property(fc.array(request, { maxLength: 30 }), async (requests) => {
       const { ranges } = heldAnswers(limits);
       const connections = Array.from({ length: 6 }, () => readerOf('client'));
       const calls = requests.map(({ bytes, connection }) => ({ bytes, unread: connections[connection] ?? t.fail() }));

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type ServerHttp2Session } from 'node:http2';
+import { createServer, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { Client, type ClientDuplexStream, credentials, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
@@ -54,7 +54,7 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
   if (served.kind !== 'bidirectional') throw new Error('another kind');
   let latest: { call: GrpcCall; session: ServerHttp2Session } | undefined;
   const server = createServer().listen(0, '127.0.0.1');
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.on('error', () => undefined);
     const session = stream.session as ServerHttp2Session;
     const call = new GrpcCall(

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, constants } from 'node:http2';
 import test from 'ava';
-import { canRaiseResetLimit } from '../../../../cluster/api/limits.js';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
 import { leaseMethods } from '../../../../cluster/wire/services.js';
 import { recordingLogger } from '../../../support/recording-logger.js';
@@ -27,13 +26,13 @@ function renewOnce(session: ClientHttp2Session): Promise<unknown> {
 }
 
 test('streams that are cancelled after their response cause no connection error', async (t) => {
-  const session = connectTo(t, await startFront(t, canRaiseResetLimit ? { cancellationRate } : {}));
+  const session = connectTo(t, await startFront(t, { cancellationRate }));
   const goaways = new Set<number>();
   session.on('goaway', (code) => goaways.add(code));
   for (let round = 0; round < 50 && isOpen(session); round++)
     await Promise.all(Array.from({ length: 50 }, () => renewOnce(session)));
-  t.deepEqual([...goaways], canRaiseResetLimit ? [] : [constants.NGHTTP2_NO_ERROR]);
-  t.is(isOpen(session), canRaiseResetLimit);
+  t.deepEqual([...goaways], []);
+  t.true(isOpen(session));
 });
 
 test('a flood of cancelled streams closes its connection with a warning, while others are served', async (t) => {

@@ -23,7 +23,7 @@ export async function compareWithEtcd(t: ExecutionContext, count: number, seed: 
   const installed = await installedEtcdVersion();
   const disagreements: string[] = [];
   const outcomes = await pLimit(4).map(
-    generate(count, seed, path('.'), installed?.join('.') ?? ''),
+    await generate(count, seed, path('.'), installed?.join('.') ?? ''),
     async (generated, at) => {
       const { format, files, ...launch } = generated;
       const folder = path(`case-${at}`);

@@ -238,19 +238,20 @@ function formatsOf(
 }
 
 /** @param pki - a folder with ca.crt, ca.key, m.crt and m.key */
-export function generate(
+export async function generate(
   count: number,
   seed: number,
   pki: string,
   version: string,
-): (Generated & { readonly format: string })[] {
+): Promise<(Generated & { readonly format: string })[]> {
   const formats = Object.entries(formatsOf(pki, `registry.k8s.io/etcd:${version}`));
   const style = fc.oneof(
     { weight: 150, arbitrary: fc.constantFrom<Style>('equals', 'space', 'one dash', 'variable') },
     { weight: 1, arbitrary: fc.constant<Style>('both') },
   );
   const cases = fc.tuple(settingsWith(pki), fc.array(style, { minLength: 24, maxLength: 24 }));
-  return fc.sample(cases, { numRuns: count, seed, unbiased: true }).flatMap(([settings, styles], at) => {
+  const sample = await fc.sample(fc.noBias(cases), { numRuns: count, seed });
+  return sample.flatMap(([settings, styles], at) => {
     const [format, render] = formats[at % formats.length] ?? [];
     return format && render ? [{ format, ...render(settings, launchOf(settings, styles)) }] : [];
   });

@@ -12,8 +12,8 @@ import { version } from '../../../../wizard/version.js';
 import { temporaryFolder } from '../../../support/folders.js';
 import { writeNodeMirror } from './node-mirror.js';
 
-/** Newer than any Node.js 24 that runs this test. */
-const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '24.999.0' };
+/** Newer than any Node.js 26 that runs this test. */
+const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '26.999.0' };
 
 /** A request for a cluster whose lost hosts had `patched`, with a mirror that has its Node.js unless `respond` is given. */
 async function setUp(t: ExecutionContext, respond?: RequestListener) {
@@ -59,7 +59,7 @@ test.serial("a silent mirror is asked once, and this machine's Node.js stands in
   const { request, requested, warnings } = await setUp(t, () => {});
   for (const build of [includedRelease, includedImage]) t.is((await build(request)).nodeVersion, process.versions.node);
   t.is(requested.length, 1);
-  t.regex(warnings.join('\n'), /without Node\.js 24\.999\.0.*no response within 5 s.*--node FILE/);
+  t.regex(warnings.join('\n'), /without Node\.js 26\.999\.0.*no response within 5 s.*--node FILE/);
 });
 
 test.serial('a download that breaks off is not kept, and is an error if its version was named', async (t) => {
@@ -74,16 +74,16 @@ test.serial('a download that breaks off is not kept, and is an error if its vers
 
 test.serial("a Node.js with a wrong checksum is an error, although this machine's could stand in", async (t) => {
   const { folder, request, cache } = await setUp(t);
-  appendFileSync(join(folder, `v24.999.0/node-v24.999.0-linux-${process.arch}.tar.gz`), 'changed');
+  appendFileSync(join(folder, `v26.999.0/node-v26.999.0-linux-${process.arch}.tar.gz`), 'changed');
   await t.throwsAsync(choosePlatform(request), { message: /does not have the checksum/ });
   t.deepEqual(readdirSync(cache), []);
 });
 
 test.serial('an outdated Node.js that is named is installed with a warning', async (t) => {
   const { folder, request, warnings } = await setUp(t);
-  writeNodeMirror(folder, '24.3.0', '/bin/true');
-  t.is((await includedRelease({ ...request, node: '24.3.0' })).nodeVersion, '24.3.0');
-  t.deepEqual(warnings, [`the release has the outdated Node.js 24.3.0; use ${defaultNodeVersion}`]);
+  writeNodeMirror(folder, '26.3.0', '/bin/true');
+  t.is((await includedRelease({ ...request, node: '26.3.0' })).nodeVersion, '26.3.0');
+  t.deepEqual(warnings, [`the release has the outdated Node.js 26.3.0; use ${defaultNodeVersion}`]);
 });
 
 test.serial('a binary is accepted as Node.js only if it is the running one, also through a link', async (t) => {

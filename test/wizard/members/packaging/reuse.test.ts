@@ -3,28 +3,26 @@ import type { ReleaseRequest } from '../../../../wizard/members/packaging/releas
 import { chooseReuse, type Reuse, type ReuseFacts } from '../../../../wizard/members/packaging/reuse.js';
 
 const own = { version: '1.10.0', codeId: 'own' };
-const current: ReuseFacts = { ...own, nodeVersion: '22.1.0', staysIfNewer: false };
+const current: ReuseFacts = { ...own, nodeVersion: '26.1.0', staysIfNewer: false };
 const older = { version: '1.9.0', codeId: 'older' };
 const newer = { version: '1.11.0', codeId: 'newer' };
 
-type Options = Pick<ReleaseRequest, 'node' | 'needsMlDsa'>;
+type Options = Pick<ReleaseRequest, 'node'>;
 
 const cases: readonly (readonly [title: string, reuse: Reuse, deployed: Partial<ReuseFacts>, options?: Options])[] = [
   ['this build', 'release', {}],
-  ['this build, if --node names their version', 'release', {}, { node: 'v22.1.0' }],
-  ['this build, if --node names another version', 'nothing', {}, { node: '24.1.0' }],
-  ['this build, if --node names a file', 'nothing', {}, { node: 'node-v22.1.0-linux-x64.tar.gz' }],
-  ['a Node.js without the ML-DSA that the plan needs', 'nothing', {}, { needsMlDsa: true }],
-  ['a Node.js with ML-DSA', 'release', { nodeVersion: '26.1.0' }, { needsMlDsa: true }],
+  ['this build, if --node names their version', 'release', {}, { node: 'v26.1.0' }],
+  ['this build, if --node names another version', 'nothing', {}, { node: '28.1.0' }],
+  ['this build, if --node names a file', 'nothing', {}, { node: 'node-v26.1.0-linux-x64.tar.gz' }],
   ['another build of this version', 'node', { codeId: 'other' }],
   ['a build without a digest', 'node', { codeId: undefined }],
   ['an older version', 'node', older],
-  ['an older version with the oldest supported Node.js', 'node', { ...older, nodeVersion: '20.19.0' }],
-  ['an older version with an unsupported Node.js', 'nothing', { ...older, nodeVersion: '20.9.0' }],
+  ['an older version with the oldest supported Node.js', 'node', { ...older, nodeVersion: '26.0.0' }],
+  ['an older version with an unsupported Node.js', 'nothing', { ...older, nodeVersion: '24.24.0' }],
   ['an older version that this Quorate has chosen', 'release', { ...older, chosenWith: own.version }],
   ['an older version that a later Quorate has chosen', 'release', { ...older, chosenWith: newer.version }],
   ['an older version that an earlier Quorate has chosen', 'node', { ...older, chosenWith: older.version }],
-  ['a chosen version, with --node', 'node', { ...older, chosenWith: own.version }, { node: '22.1.0' }],
+  ['a chosen version, with --node', 'node', { ...older, chosenWith: own.version }, { node: '26.1.0' }],
   ['a newer version for their members', 'node', newer],
   ['a newer version for upkeep', 'release', { ...newer, staysIfNewer: true }],
   ['an older version for upkeep', 'node', { ...older, staysIfNewer: true }],

@@ -119,15 +119,15 @@ for (const [title, [state, codes, tasks]] of Object.entries(states))
   });
 
 const runtimes = [
-  ['systemd', true, '24.3.0', /^node-outdated quorate deploy --node 24\.\d+\.\d+$/],
-  ['systemd', true, '25.9.0', /^node-outdated/],
+  ['systemd', true, '26.3.0', /^node-outdated quorate deploy --node 26\.\d+\.\d+$/],
+  ['systemd', true, '27.9.0', /^node-outdated/],
   ['systemd', true, defaultNodeVersion, /^$/],
-  ['systemd', true, '24.100.0', /^$/],
+  ['systemd', true, '26.100.0', /^$/],
   ['systemd', true, undefined, /^node-unknown quorate deploy$/],
-  ['systemd', false, '24.3.0', /^node-outdated quorate deploy --script .*one host at a time$/],
-  ['static-pod', true, '24.3.0', /^node-outdated quorate deploy --node 24\.\d+\.\d+$/],
-  ['statefulset', false, '24.3.0', /^node-outdated .*quorate program .*cluster\.image.*kubectl.* apply/],
-  ['local', false, '24.3.0', /^$/],
+  ['systemd', false, '26.3.0', /^node-outdated quorate deploy --script .*one host at a time$/],
+  ['static-pod', true, '26.3.0', /^node-outdated quorate deploy --node 26\.\d+\.\d+$/],
+  ['statefulset', false, '26.3.0', /^node-outdated .*quorate program .*cluster\.image.*kubectl.* apply/],
+  ['local', false, '26.3.0', /^$/],
 ] as const;
 
 for (const [run, isDeployed, nodeVersion, expected] of runtimes)

@@ -129,7 +129,7 @@ function simulate(events: readonly (readonly [(typeof eventKinds)[number], numbe
   return { backups, restores };
 }
 
-test('after any partitions and restores, the highest revision of the last restored cluster is chosen', (t) => {
+test('after any partitions and restores, the highest revision of the last restored cluster is chosen', async (t) => {
   const event = fc.tuple(fc.constantFrom(...eventKinds), fc.nat(20), fc.constantFrom('a', 'b', 'c'));
   const property = fc.property(fc.array(event, { maxLength: 30, size: 'max' }), (events) => {
     const { backups, restores } = simulate(events);
@@ -138,5 +138,5 @@ test('after any partitions and restores, the highest revision of the last restor
     const choice = latest && selectBackup([latest, ...older], restores, now);
     return choice?.kind === 'chosen' && choice.backup === best && choice.passedOver.length === backups.indexOf(best);
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 5000 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 5000 }));
 });

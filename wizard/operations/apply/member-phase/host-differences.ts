@@ -4,6 +4,7 @@ import { formatRelease, type ReleaseName } from '../../../members/packaging/rele
 import type { MemberFacts } from '../../../members/runtime/driver.js';
 import { formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.js';
 import { formatNames } from '../../../util/format.js';
+import { groupsOf } from '../../../util/groups.js';
 import { automaticChange, type Change } from '../../edits/change.js';
 import type { LiveMembers } from '../../member-state/live.js';
 import { describeRestarts } from './phase.js';
@@ -25,16 +26,6 @@ export interface PlannedRestarts {
   /** The members that are down, if the restarts or the upgrade have to wait for them. */
   readonly restartsWaitFor?: readonly string[];
   readonly upgradeWaitsFor?: readonly string[];
-}
-
-/** Groups items by a key, in the order of their first appearance. */
-function groupBy<Item>(items: readonly Item[], keyOf: (item: Item) => string): (readonly [Item, ...Item[]])[] {
-  const groups = new Map<string, readonly [Item, ...Item[]]>();
-  for (const item of items) {
-    const group = groups.get(keyOf(item));
-    groups.set(keyOf(item), group === undefined ? [item] : [...group, item]);
-  }
-  return [...groups.values()];
 }
 
 function differencesOf({ member: { name: member }, host }: MemberFacts, planned: PlannedRestarts): Difference[] {
@@ -85,7 +76,7 @@ export function listSettingChanges(
   planned: PlannedRestarts,
 ): Change[] {
   const differences = facts.flatMap((each) => differencesOf(each, planned));
-  return groupBy(differences, ({ member, ...rest }) => JSON.stringify(rest)).map((group) => {
+  return groupsOf(differences, ({ member, ...rest }) => rest).map((group) => {
     const [{ subject, was, restarts }] = group;
     const members = group.map(({ member }) => member);
     const action = restarts
@@ -103,7 +94,7 @@ export interface Upload {
 
 /** Lists the uploads, with one change for the members that get the same files. */
 export const listUploads = (uploads: readonly Upload[]): Change[] =>
-  groupBy(uploads, ({ files }) => files.join('/')).map((group) => {
+  groupsOf(uploads, ({ files }) => files).map((group) => {
     const [{ files }] = group;
     const names = files.length === 0 ? '' : `: ${formatNames(files)}`;
     const members = group.map(({ member }) => member).join(', ');

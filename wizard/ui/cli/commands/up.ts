@@ -13,7 +13,6 @@ import { selectMembersByName } from '../../../operations/deploy/deploy.js';
 import { isBackgroundPortalAlive, stopBackgroundPortal } from '../../../operations/portal/background.js';
 import { ensureRootKit } from '../../../operations/root-kit.js';
 import type { Member, Plan } from '../../../plan/plan.js';
-import { combineSignals } from '../../../util/combine-signals.js';
 import { type ExitCode, exitCodes } from '../../../util/errors/errors.js';
 import { command, renderHint } from '../../../util/errors/hints.js';
 import { usageError } from '../../../util/errors/usage.js';
@@ -111,7 +110,7 @@ function exitCodeOfStart(names: readonly string[], unavailable: readonly string[
 
 export function upCommand(context: Context, options: Options<'up'>): Promise<ExitCode> {
   const ending = abortOnSignals('SIGTERM', 'SIGHUP');
-  const signal = combineSignals([context.signal, ending.signal]);
+  const signal = AbortSignal.any([context.signal, ending.signal]);
   // Remove the signal handlers afterwards, because the menu may continue in this process.
   return bringUp({ ...context, signal }, options).finally(ending.release);
 }

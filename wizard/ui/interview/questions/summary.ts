@@ -31,17 +31,13 @@ const maxNamesInLine = 8;
 
 /** Returns a line for each kind of access, with the users who have it. */
 function userLines(plan: Plan): readonly string[] {
-  const namesByAccess = new Map<string, string[]>();
-  for (const user of plan.access.users) {
-    const access = formatUserAccess(plan, user);
-    namesByAccess.set(access, [...(namesByAccess.get(access) ?? []), user.name]);
-  }
-  const groups = [...namesByAccess];
-  const lines = groups.slice(0, maxUserLines).map(([access, names]) => {
+  const groups = [...Map.groupBy(plan.access.users, (user) => formatUserAccess(plan, user))];
+  const lines = groups.slice(0, maxUserLines).map(([access, users]) => {
+    const names = users.map(({ name }) => name);
     const more = names.length > maxNamesInLine ? ` and ${names.length - maxNamesInLine} more` : '';
     return `${names.slice(0, maxNamesInLine).join(', ')}${more}: ${access}`;
   });
-  const omitted = groups.slice(maxUserLines).flatMap(([, names]) => names).length;
+  const omitted = groups.slice(maxUserLines).flatMap(([, users]) => users).length;
   if (omitted > 0) return [...lines, `and ${pluralize(omitted, 'more user')}`];
   return lines.length === 0 ? ['only root'] : lines;
 }

@@ -60,12 +60,9 @@ function warnOfNamesake({ terminal }: Context, before: Plan, { name, devices }: 
 
 /** Prints the invited users' roles, grouping users who have the same roles and end dates. */
 function printInvitedAccess(context: Context, users: readonly UserAccess[]): void {
-  const groups = new Map<string, string[]>();
-  for (const { name, roles } of users) {
-    const lines = roles.map((role) => `  ${describeRole(role)}`).join('\n') || '  (none)';
-    groups.set(lines, [...(groups.get(lines) ?? []), name]);
-  }
-  for (const [lines, names] of groups) context.terminal.say(`roles of ${names.join(', ')}:\n${lines}`);
+  const groups = Map.groupBy(users, ({ roles }) => roles.map((role) => `  ${describeRole(role)}`).join('\n'));
+  for (const [lines, group] of groups)
+    context.terminal.say(`roles of ${group.map(({ name }) => name).join(', ')}:\n${lines || '  (none)'}`);
 }
 
 export async function inviteCommand(context: Context, given: Options<'invite'>): Promise<CommandResult> {
