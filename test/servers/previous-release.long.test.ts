@@ -1,11 +1,16 @@
+// A cluster of the last release upgrades by the steps of the changelog.
+
 import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { version } from '../../wizard/version.js';
 import { showsRefusal } from '../support/etcdctl.js';
 import { main } from '../support/quorate.js';
 import { lastRelease, releasedMain } from '../support/released.js';
 import { etcdPath } from '../support/required-tools.js';
+import { until } from '../support/wait.js';
+import { writeNodeMirror } from '../wizard/members/packaging/node-mirror.js';
+import { createAgeKey } from './pipeline.js';
 import { adminAt, adminOf } from './quorate.js';
 import { bootServers, onServers, type Server, type Servers } from './servers.js';
 import { underLoad } from './under-load.js';
@@ -47,41 +52,65 @@ async function bootSite(t: ExecutionContext, engine: string) {
         `./etcdctl --debug --endpoints ${h1.address}:2379 --cacert ${name}/ca.crt --cert ${name}/${name}.crt --key ${name}/${name}.key put /app/${name} 1`,
       )
       .catch(expectRefusal);
-  return { booted, hosts, machine, dir, quorate, onboard, putAs };
+  const asRoot = `./etcdctl --endpoints ${h1.address}:2379 --cacert quorate/users/root/ca.crt --cert quorate/users/root/root.crt --key quorate/users/root/root.key`;
+  const accessOf = (users: readonly string[]): Promise<string> =>
+    machine.run([...users.map((name) => `${asRoot} user get ${name}`), `${asRoot} role get writer`].join(' && '));
+  const roles = (): Promise<string> => machine.run(`${asRoot} role list`);
+  return { booted, hosts, machine, dir, quorate, onboard, putAs, accessOf, roles };
 }
+
+/** The default of the last release, on which this one does not run. */
+const earlierNode = '24.24.0';
+
+const programOf = (host: Server, unit: string): Promise<string> =>
+  host.run(`exe=/proc/$(systemctl show --value -p MainPID ${unit})/exe; readlink $exe; tail -c 16 $exe | tr -d '\\0'`);
 
 for (const engine of ['included', 'etcd'] as const)
   onServers.serial(`the last release with users upgrades under load: ${engine}`, async (t) => {
-    const { booted, hosts, machine, dir, quorate, onboard, putAs } = await bootSite(t, engine);
+    const { booted, hosts, machine, dir, quorate, onboard, putAs, accessOf, roles } = await bootSite(t, engine);
     const [h1] = hosts.servers;
+    const [planFile, colleague] = [join(dir, 'quorate.yaml'), await createAgeKey(t, 'bob')];
     await appendFile(
-      join(dir, 'quorate.yaml'),
-      `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\n`,
+      planFile,
+      `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\nadmins: [${colleague.entry}]\n`,
     );
-    const programOf = (host: Server, unit: string): Promise<string> =>
-      host.run(`readlink /proc/$(systemctl show --value -p MainPID ${unit})/exe`);
+    const node = `v${earlierNode}/${basename(writeNodeMirror(join(machine.disk, 'root'), earlierNode))}`;
 
     await install(t, booted, machine, await releasedMain());
-    await quorate(engine === 'etcd' ? 'deploy --yes --etcd etcd' : 'deploy --yes');
+    await quorate(`deploy --yes --node ${node}${engine === 'etcd' ? ' --etcd etcd' : ''}`);
     await onboard('invited');
-    for (const name of ['added', 'removed']) {
-      await quorate(`user add ${name} --role writer --yes`);
+    const ends = { added: '', removed: '', temporary: '--until 30d', ending: '--until 3m' };
+    for (const [name, end] of Object.entries(ends)) {
+      await quorate(`user add ${name} --role writer --yes ${end}`);
       await machine.run(`cp -r quorate/users/${name} .`);
     }
+    t.is(await putAs('ending'), 'OK\n');
     await quorate('user remove removed --yes');
-    t.true((await programOf(h1, 'quorate-portal')).includes(`/${lastRelease.version}-`));
+    await colleague.trust(JSON.parse(await machine.run('quorate status --json || true')).fingerprint);
+    await cp(colleague.file, join(machine.disk, 'root/key.txt'));
+    await quorate(`pull --dir colleague --identity key.txt --host admin@${h1.address}`);
+    await writeFile(planFile, (await readFile(planFile, 'utf8')).replace('prefix: /app/ }] }', '$&, { name: pending }'));
+    const lasting = ['root', 'app', 'invited', 'added', 'temporary'];
+    const access = await accessOf(lasting);
+    t.regex(await programOf(h1, 'quorate-portal'), new RegExp(`/${lastRelease.version}-.*imitates ${earlierNode}$`, 's'));
 
     await install(t, booted, machine, main);
     await underLoad(t, hosts, dir, async () => {
-      await quorate('status');
-      t.regex(await quorate('apply --live --yes'), /demo matches its plan/);
+      await quorate('snapshot save');
+      t.regex(await quorate('apply --yes'), /demo matches its plan/);
       await quorate('user renew invited');
       await onboard('newcomer');
+      await quorate('pull --dir colleague --identity key.txt');
+      await quorate('user add last --role writer --until 1d --yes --dir colleague');
     });
 
     const programs = [await programOf(h1, 'quorate-portal')];
     if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
-    for (const program of programs) t.true(program.includes(`/${version()}-`), program);
-    for (const name of ['invited', 'added', 'newcomer']) t.is(await putAs(name), 'OK\n', name);
+    for (const program of programs) t.true(program.includes(`/${version()}-`) && !program.includes('imitates'), program);
+    t.is(await accessOf(lasting), access);
+    t.regex(await roles(), /^pending$/m);
+    await machine.run('cp -r colleague/users/last .');
+    for (const name of ['invited', 'added', 'temporary', 'newcomer', 'last']) t.is(await putAs(name), 'OK\n', name);
     t.is(await putAs('removed'), 'rejected\n');
+    await until('the end date', async () => (await putAs('ending')) === 'rejected\n', 300_000);
   });

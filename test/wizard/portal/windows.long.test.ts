@@ -9,7 +9,8 @@ import { shell } from '../../support/shell.js';
 import { portalHere } from './here.js';
 import { fileOf, invitationOf, writes } from './kits.js';
 
-// node.exe is conda-forge's Node.js 22 for Windows: Wine 8 does not run Node.js 24.
+// node.exe is conda-forge's Node.js 22 for Windows: Wine 8 runs no later one. So the test starts process.js, which
+// lacks the check of Node's version.
 
 requires('wine', 'node.exe', 'etcdctl').test('join and renewal run on Node.js for Windows, under Wine', async (t) => {
   exposesSecrets(t, 'Windows has no file modes, so Wine uses its default');
@@ -31,7 +32,7 @@ requires('wine', 'node.exe', 'etcdctl').test('join and renewal run on Node.js fo
   // Node.js can't write to a pipe of Linux there.
   const quorate = async (words: string, more = {}): Promise<string> => {
     const { failed } = await shell(
-      `cd ${home} && wine ${node} quorate/dist/bundle/main.js ${words} </dev/null >output 2>&1`,
+      `cd ${home} && wine ${node} quorate/dist/bundle/process.js ${words} </dev/null >output 2>&1`,
       { ...environment, ...more },
     );
     const output = await readFile(join(home, 'output'), 'utf8');
