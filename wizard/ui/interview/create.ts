@@ -18,9 +18,9 @@ import { printNewPlan, printPlan } from '../../plan/print.js';
 import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
 import { command } from '../../util/errors/hints.js';
 import { beginWork } from '../../util/errors/work.js';
+import { formatNames } from '../../util/format.js';
 import type { Context } from '../cli/command.js';
 import { formatApplySteps } from '../cli/commands/apply.js';
-import { revocationPrompt } from '../cli/commands/confirm.js';
 import { findPlan, readWorkspace, withEditedPlan } from '../cli/commands/plan-file.js';
 import { warnIfNodeOutdated } from '../cli/node-release.js';
 
@@ -54,11 +54,12 @@ export async function previewFolder({ terminal, dir, now }: Context, plan: Plan)
   return exitCodes.done;
 }
 
+const needsApply = (what: string): WizardError =>
+  new WizardError('plan-differs', what, { hint: [{ text: 'to review and apply the edits', command: ['apply'] }] });
+
 interface FolderOptions {
   /** False if DIR had this plan already. */
   readonly isNew: boolean;
-  /** Whether `--yes` was given. */
-  readonly yes?: boolean | undefined;
   readonly passwords?: ReadonlyMap<string, string>;
 }
 
@@ -70,7 +71,7 @@ interface FolderOptions {
 export async function writeFolder(
   context: Context,
   chosen: Plan,
-  { isNew, yes, passwords = new Map() }: FolderOptions,
+  { isNew, passwords = new Map() }: FolderOptions,
 ): Promise<Plan> {
   const { terminal, dir, signal, now } = context;
   terminal.holdMessages();
@@ -87,13 +88,13 @@ export async function writeFolder(
       beginWork();
     } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
     const workspace = await readWorkspace(await withEditedPlan(context));
-    if (!(await needsOnlyFiles(workspace)))
-      throw new WizardError('plan-differs', 'the plan may have edits that the cluster lacks', {
-        hint: [{ text: 'to review and apply them', command: ['apply'] }],
-      });
-    const revoke = await checkEdits(workspace);
-    if (revoke.length > 0) await revocationPrompt(context, { yes })(revoke);
-    return (await applyPlan(workspace, { parts: ['files'], revoke, passwords, endsWithFiles: true })).workspace.plan;
+    if (!(await needsOnlyFiles(workspace))) throw needsApply('the plan may have edits that the cluster lacks');
+    // The `--yes` of `init` accepts the defaults. It does not confirm a step that can't be undone.
+    const deleted = await checkEdits(workspace);
+    if (deleted.length > 0)
+      throw needsApply(`the plan no longer has ${formatNames(deleted)}, and init removes no user`);
+    return (await applyPlan(workspace, { parts: ['files'], revoke: [], passwords, endsWithFiles: true })).workspace
+      .plan;
   });
   return plan;
 }

@@ -101,7 +101,7 @@ export async function initFromPlan(
   if (isNew) terminal.facts(summarizePlan(chosen));
   if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
   if (asks) await confirmPlan(context, chosen, isNew);
-  const plan = await writeFolder(context, chosen, { isNew, yes: given.yes });
+  const plan = await writeFolder(context, chosen, { isNew });
   if (runsLocally(plan)) {
     announceFolder(context, isNew);
     await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });

@@ -74,7 +74,7 @@ export async function resumeSetup(context: Context, given: InitOptions, plan: Pl
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
   const installers = await prepareInstallers(context, given, plan);
-  await writeFolder(context, plan, { isNew: false, yes: given.yes });
+  await writeFolder(context, plan, { isNew: false });
   if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') {
     await concludeWrittenFiles(context, plan, { isNew: false, installers });
     return exitCodes.done;
