@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 
 const compiled = readFileSync(new URL('own-hosts.js', import.meta.url), 'utf8');
-// Node.js 20 can't resolve the source map of a data URL. The name keeps that URL out of stack traces.
+// The name keeps the data URL out of stack traces.
 const source = compiled.replace(/^\/\/# sourceMappingURL=.*$/m, '//# sourceURL=own-hosts.js');
 
 /** A data URL, because some tests run programs as a user who can't read this folder. */
