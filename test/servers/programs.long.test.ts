@@ -26,7 +26,6 @@ const withOtherNode = ({ admin }: AdminMachine): AdminMachine => ({
 /** Deploys the plan with a Node.js that this machine does not run, and returns a colleague who has pulled DIR. */
 async function deployAndPull(t: ExecutionContext, machine: AdminMachine, plan: string, ...options: readonly string[]) {
   process.env.XDG_CACHE_HOME = temporaryFolder(t);
-  process.env.QUORATE_ETCD_MIRROR = 'offline:';
   const identity = await generateX25519Identity();
   const keyFile = join(temporaryFolder(t), 'key.txt');
   const first = await adminIn(t, machine);

@@ -47,8 +47,9 @@ export default async function setUpWorker(): Promise<void> {
   const files = [test.meta.file, ...process.argv.slice(2)];
   const node = process.env.QUORATE_INTEROP_NODE;
   if (node && files.some((file) => copiesNode.test(`/${file}`))) startProgramsWith(node);
-  // Otherwise a test on an outdated Node.js would download another one for its releases. This URL opens no connection.
-  process.env.NODEJS_ORG_MIRROR ??= 'offline:';
+  // Commands download Node.js and etcd for hosts. This URL opens no connection.
+  process.env.NODEJS_ORG_MIRROR = 'offline:';
+  process.env.QUORATE_ETCD_MIRROR = 'offline:';
   // Debian's etcd does not enforce all permissions. Tests of that refusal set this variable to ''.
   process.env.QUORATE_TEST_ACCEPTED_ETCD ??= '3.4.23';
   const group = process.env.QUORATE_TEST_CGROUP;

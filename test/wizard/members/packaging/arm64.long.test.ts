@@ -1,6 +1,6 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { releaseInstallPath } from '../../../../wizard/members/packaging/archive.js';
 import { version } from '../../../../wizard/version.js';
 import { etcdctlWith } from '../../../support/etcdctl.js';
@@ -8,19 +8,27 @@ import { temporaryFolder } from '../../../support/folders.js';
 import { freePort } from '../../../support/ports.js';
 import { executeOnline } from '../../../support/programs.js';
 import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { requires, unavailable } from '../../../support/required-tools.js';
 import { until } from '../../../support/wait.js';
 
-// Downloads Node.js (from NODEJS_ORG_MIRROR, if it is set) and npm packages. Needs Debian's libstdc++6-arm64-cross and
-// libatomic1-arm64-cross.
+// Downloads npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
 
-requires('qemu-aarch64-static', 'etcdctl').test('a release for arm64 that is built here serves a put', async (t) => {
+const node = process.env.QUORATE_TEST_ARM64_NODE ?? '';
+const onArm64 =
+  node === ''
+    ? unavailable('QUORATE_TEST_ARM64_NODE names no archive of Node.js', true)
+    : requires('qemu-aarch64-static', 'etcdctl');
+
+onArm64.test('a release for arm64 that is built here serves a put', async (t) => {
   const folder = temporaryFolder(t);
   const archive = join(folder, 'quorate.tar.gz');
-  await executeOnline([process.execPath, main, 'program', archive, '--arch', 'arm64'], folder, {
-    XDG_CACHE_HOME: folder,
-    NODEJS_ORG_MIRROR: process.env.NODEJS_ORG_MIRROR?.replace(/^offline:$/, ''),
-  });
+  await executeOnline(
+    [process.execPath, main, 'program', archive, '--arch', 'arm64', '--node', resolve(node)],
+    folder,
+    {
+      XDG_CACHE_HOME: folder,
+    },
+  );
   execFileSync('tar', ['-xzf', archive, '-C', folder]);
 
   const home = join(folder, releaseInstallPath(version()));

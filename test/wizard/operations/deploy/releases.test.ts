@@ -20,7 +20,6 @@ const packaged = (of: string) => `program /usr/bin/etcd\nversion ${of}\n`;
 
 /** Resolves the release of m2 from the reports of m1 and m2, and lists what was fetched from hosts. */
 async function resolve(t: ExecutionContext, fields: Partial<Plan['cluster']>, reports: readonly [string, string]) {
-  process.env.QUORATE_ETCD_MIRROR = 'offline:';
   process.env.XDG_CACHE_HOME = temporaryFolder(t);
   const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...fields } };
   const fetched: string[] = [];
