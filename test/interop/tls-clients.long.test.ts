@@ -84,7 +84,11 @@ const clients: Readonly<Record<string, readonly [string, (site: Site, t: Executi
         certChain: read('root.crt'),
         privateKey: read('root.key'),
       };
-      const client = new Etcd3({ hosts: url, credentials });
+      const client = new Etcd3({
+        hosts: url,
+        credentials,
+        grpcOptions: { 'grpc.ssl_target_name_override': 'localhost' },
+      });
       t.teardown(() => client.close());
       await client.put('js').value('ok');
       return String(await client.get('js'));

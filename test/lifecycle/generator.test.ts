@@ -35,7 +35,9 @@ test('the written sequences for servers have only steps that are possible there'
 
 test('a failing sequence shrinks to the steps that matter', async (t) => {
   const hasNoBug = (sequence: Sequence): boolean => !/restore.*add-member/.test(namesIn(sequence).join(' '));
-  const { counterexample } = await checkProperty(fc.property(sequences, hasNoBug), { seed: 1 });
+  // On the last release, these steps would need an upgrade before them.
+  const arbitrary = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: false });
+  const { counterexample } = await checkProperty(fc.property(arbitrary, hasNoBug), { seed: 1 });
   t.deepEqual(counterexample?.map(namesIn), [['restore', 'add-member']]);
 });
 

@@ -57,7 +57,7 @@ onNewerServers.serial("copied files start a member, which leaves its account's s
 
 onNewerServers.serial("an application can read the files that its kit's README installs", async (t) => {
   const { host, admin, asAdmin } = await initForHost(t);
-  await admin.runOk('user', 'add', 'patroni', '--for', 'patroni', '--readwrite', '/service/');
+  await admin.runOk('user', 'add', 'patroni', '--for', 'patroni', '--readwrite', '/service/', '--before-auth');
   const kit = join(host.disk, 'home/admin/kit');
   await execute('cp', ['-a', join(admin.dir, 'users/patroni'), kit]);
   const commands = (await readFile(join(kit, 'README.md'), 'utf8')).match(/^ {4}sudo .*\n/gm) ?? [];

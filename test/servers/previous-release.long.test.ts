@@ -5,6 +5,7 @@ import { basename, dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { version } from '../../wizard/version.js';
 import { showsRefusal } from '../support/etcdctl.js';
+import { temporaryFolder } from '../support/folders.js';
 import { main } from '../support/quorate.js';
 import { lastRelease, releasedMain } from '../support/released.js';
 import { etcdPath } from '../support/required-tools.js';
@@ -74,7 +75,9 @@ for (const engine of ['included', 'etcd'] as const)
       planFile,
       `upkeep: { onHosts: true }\nportal: { host: ${h1.address}, member: m1 }\nadmins: [${colleague.entry}]\n`,
     );
-    const node = `v${earlierNode}/${basename(writeNodeMirror(join(machine.disk, 'root'), earlierNode))}`;
+    const archive = writeNodeMirror(temporaryFolder(t), earlierNode);
+    await cp(dirname(archive), join(machine.disk, 'root/node'), { recursive: true });
+    const node = `node/${basename(archive)}`;
 
     await install(t, booted, machine, await releasedMain());
     await quorate(`deploy --yes --node ${node}${engine === 'etcd' ? ' --etcd etcd' : ''}`);
@@ -89,10 +92,16 @@ for (const engine of ['included', 'etcd'] as const)
     await colleague.trust(JSON.parse(await machine.run('quorate status --json || true')).fingerprint);
     await cp(colleague.file, join(machine.disk, 'root/key.txt'));
     await quorate(`pull --dir colleague --identity key.txt --host admin@${h1.address}`);
-    await writeFile(planFile, (await readFile(planFile, 'utf8')).replace('prefix: /app/ }] }', '$&, { name: pending }'));
+    await writeFile(
+      planFile,
+      (await readFile(planFile, 'utf8')).replace('prefix: /app/ }] }', '$&, { name: pending }'),
+    );
     const lasting = ['root', 'app', 'invited', 'added', 'temporary'];
     const access = await accessOf(lasting);
-    t.regex(await programOf(h1, 'quorate-portal'), new RegExp(`/${lastRelease.version}-.*imitates ${earlierNode}$`, 's'));
+    t.regex(
+      await programOf(h1, 'quorate-portal'),
+      new RegExp(`/${lastRelease.version}-.*imitates ${earlierNode}$`, 's'),
+    );
 
     await install(t, booted, machine, main);
     await underLoad(t, hosts, dir, async () => {
@@ -106,7 +115,8 @@ for (const engine of ['included', 'etcd'] as const)
 
     const programs = [await programOf(h1, 'quorate-portal')];
     if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
-    for (const program of programs) t.true(program.includes(`/${version()}-`) && !program.includes('imitates'), program);
+    for (const program of programs)
+      t.true(program.includes(`/${version()}-`) && !program.includes('imitates'), program);
     t.is(await accessOf(lasting), access);
     t.regex(await roles(), /^pending$/m);
     await machine.run('cp -r colleague/users/last .');

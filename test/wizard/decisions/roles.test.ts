@@ -119,7 +119,12 @@ testDecisions('user remove', (state) => decideUserRemoval(state, 'bob'), [
   ['their own role is removed', owner, {}, withOwnRole],
   ['also with a portal', { ...owner, portal: {} }, {}, withOwnRole],
   ['it stays while the store is down', { ...owner, unreachable: 'connection refused' }, {}, alone],
-  ['it stays for a holder in the store', { ...owner, storedUsers: { eve: 'bob-reader' } }, {}, alone],
+  [
+    'it stays for a holder in the store',
+    { ...owner, storedUsers: { eve: 'bob-reader' } },
+    {},
+    { ...alone, notes: 'the role bob-reader is kept for eve' },
+  ],
   [
     'it stays for a holder in the plan',
     { ...owner, users: { bob: 'bob-reader', eve: 'bob-reader' }, storedUsers: { eve: null } },

@@ -3,7 +3,7 @@ import { runHere } from '../../support/quorate.js';
 import { requires } from '../../support/required-tools.js';
 import { inKit } from '../../support/shell.js';
 import { portalHere } from './here.js';
-import { fileOf, jsonOf, type Kit, runOk } from './kits.js';
+import { fileOf, invitationOf, type Kit, runOk } from './kits.js';
 
 const key = '/config/version';
 const roles = {
@@ -41,14 +41,7 @@ requires('etcdctl').test('the commands that up, join and kits suggest succeed, a
   await runSuggestion(plannedKit('single'), (await cluster.run(['up', '--detach'])).stdout);
   for (const role of names) {
     const invited = { name: `new-${role}`, folder: `${home}/${role}` };
-    const { link, code } = await jsonOf<{ link: string; code: string }>(
-      t,
-      cluster,
-      'invite',
-      invited.name,
-      '--role',
-      role,
-    );
+    const { link, code } = await invitationOf(t, cluster, invited.name, '--role', role);
     process.env.CODE = code;
     await runSuggestion(invited, (await runHere(['join', link, '--code-env', 'CODE', '--out', invited.folder])).stderr);
     for (const kit of [invited, plannedKit(role)]) await runSuggestion(kit, fileOf(kit, 'README.md'));

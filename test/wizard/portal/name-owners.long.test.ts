@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { requires } from '../../support/required-tools.js';
 import { inKit, shell } from '../../support/shell.js';
-import { canRenew, fails, inviteAndJoin, joinWith, jsonOf, runOk, signedIn, writes } from './kits.js';
+import { canRenew, fails, invitationOf, inviteAndJoin, joinWith, runOk, signedIn, writes } from './kits.js';
 import { runningPortal } from './portal.js';
 import { runningProvider } from './provider.js';
 
@@ -38,13 +38,8 @@ requires('etcdctl', 'curl', 'openssl').test(
     t.regex(await fails(t, cluster, 'apply'), /names belong to users of the portal: olga;/);
     cluster.writePlan(() => plan);
     t.true(await canRenew(olga));
-    const { link, code, until } = await jsonOf<{ link: string; code: string; until: string }>(
-      t,
-      cluster,
-      'invite',
-      'bob',
-    );
-    t.true(Date.parse(until) > Date.now(), 'another device keeps the end date');
+    const { link, code, until } = await invitationOf(t, cluster, 'bob');
+    t.true(Date.parse(until ?? '') > Date.now(), 'another device keeps the end date');
     t.true(await writes({ name: 'bob', folder: await joinWith(t, portal, link, code) }));
 
     await portal.stop();

@@ -16,6 +16,7 @@ export interface Invitation {
   readonly link: string;
   readonly code: string;
   readonly terminal: string;
+  readonly until?: string;
 }
 
 /** A running cluster with a portal, at a port that was free a moment ago. */

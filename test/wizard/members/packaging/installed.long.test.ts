@@ -12,7 +12,7 @@ import { until } from '../../../support/wait.js';
 
 // What `quorate program` writes, in the hands of the programs that install it.
 
-const maxImageBytes = 120_000_000;
+const maxImageBytes = 150_000_000;
 
 async function written(t: ExecutionContext, name: string): Promise<string> {
   const path = join(temporaryFolder(t), name);

@@ -115,6 +115,7 @@ test('bootstrap leaves a step while a watch from before is open', async (t) => {
       certChain: readFileSync(cluster.app.certificate),
       privateKey: readFileSync(cluster.app.key),
     },
+    grpcOptions: { 'grpc.ssl_target_name_override': 'localhost' },
   });
   t.teardown(() => watcher.close());
   const watch = await watcher.watch().prefix('/pay/').create();

@@ -111,5 +111,5 @@ test('a member that was restored alone from a snapshot is named, and the others 
   t.is(up.code, 2, up.stderr);
   t.regex(up.stderr, /warning: member m2 is unavailable: .*cluster/);
   t.regex(up.stderr, /hint: quorate member replace m2/);
-  t.regex((await cluster.run(['status'])).stdout, /m2 .*cluster/);
+  t.regex((await cluster.run(['status'])).stdout, /m2: its data belongs to cluster/);
 });

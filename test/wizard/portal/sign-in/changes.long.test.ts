@@ -97,8 +97,8 @@ requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, 
   directory.delete('leo');
   t.false(await canRenew(leo));
   await portal.stop();
-  const said = await restore();
-  t.regex(said, /were deleted again: vic\n/);
+  await restore();
+  t.false(await writes(vic));
   t.false(await writes(leo));
   t.true(await writes(ann));
 

@@ -85,7 +85,7 @@ requires('glewlwyd', 'sqlite3', 'curl', 'openssl', 'etcdctl').test(
     writeFileSync(here.cluster.at('secret'), secret);
     const names = { user: 'name', replace: { ' ': '.' }, groups: 'email', roles: { 'ann@example.org': ['writer'] } };
     await here.configure({
-      signIn: { issuer, clientId: 'quorate', secretFile: 'secret', caFile: certificate, ...names },
+      signIn: { issuer, clientId: 'quorate', secretFile: 'secret', caFile: certificate, maxDays: 30, ...names },
     });
 
     // What its sign-in page does.
