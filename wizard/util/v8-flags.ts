@@ -12,10 +12,6 @@ export const semiSpaceFlag = '--max-semi-space-size=16';
 export function tuneGarbageCollector(): void {
   // By default V8 lets garbage grow to three times the live heap, and node:http2 leaves much of it.
   setFlagsFromString('--heap-growing-percent=60');
-  // The other flags were measured on Node.js 24, and V8 prints an error for those that it does not know.
-  if (!process.versions.v8.startsWith('13.')) return;
-  // Otherwise Buffers count against the limit of the small heap, and large values cause five full collections a second.
+  // Otherwise Buffers count against the limit of the small heap, and large values cause many full collections.
   setFlagsFromString('--external-memory-accounted-in-global-limit');
-  // At run time, this only makes V8 free short-lived Buffers sooner.
-  setFlagsFromString('--scavenger-max-new-space-capacity-mb=4');
 }
