@@ -25,6 +25,9 @@ const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${n
  */
 const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
 
+/** A marker that exists while a member is stopped. If the command is killed meanwhile, the process may soon exit. */
+const stoppingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.stopping`);
+
 const certificatePath = (dir: string, name: string): string =>
   join(dir, memberFolder(name), memberFiles.serverCertificate);
 
@@ -112,6 +115,11 @@ export const requireLocalPid = async (dir: string, name: string): Promise<number
 export const recordStarting = (dir: string, name: string): Promise<void> =>
   replaceFile(startingPath(dir, name), '', privateMode);
 
+export const recordStopping = (dir: string, name: string): Promise<void> =>
+  replaceFile(stoppingPath(dir, name), '', privateMode);
+
+export const isStopping = (dir: string, name: string): Promise<boolean> => pathExists(stoppingPath(dir, name));
+
 /** @param logFrom - The size of the member's log before this start, in bytes. */
 export async function recordPid(dir: string, name: string, pid: number, logFrom: number): Promise<void> {
   await replaceFile(pidPath(dir, name), pidText(processIdentity(pid), logFrom), privateMode);
@@ -125,7 +133,8 @@ export async function readLogStartOffset(dir: string, name: string): Promise<num
 }
 
 export async function removePidFiles(dir: string, name: string): Promise<void> {
-  for (const path of [pidPath(dir, name), startingPath(dir, name)]) await removeIfPresent(path);
+  for (const path of [pidPath(dir, name), startingPath(dir, name), stoppingPath(dir, name)])
+    await removeIfPresent(path);
 }
 
 /** Lists the members that have a pid file, including those that the plan no longer has. */

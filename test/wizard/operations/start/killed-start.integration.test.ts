@@ -1,7 +1,9 @@
+import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { findProcessesByEnv } from '../../../../wizard/dir/process-identity.js';
 import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
 import { quorate } from '../../../support/quorate.js';
+import { until } from '../../../support/wait.js';
 
 const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url).href;
 const maxSideEffects = 12;
@@ -24,4 +26,21 @@ test('a member is found again if up is killed right after starting it', async (t
   t.deepEqual(await processes(), [cluster.pid('m1')]);
   t.regex((await cluster.run(['down'])).stderr, /stopped m1/);
   t.deepEqual(await processes(), []);
+});
+
+test('up starts a member again that a killed command has asked to stop', async (t) => {
+  const cluster = await appliedCluster(t);
+  t.like(await cluster.run(['up', '--detach']), { code: 0 });
+  const pid = cluster.pid('m1') ?? t.fail();
+  // Imitates a slow shutdown: the process keeps running, with SIGTERM pending.
+  process.kill(pid, 'SIGSTOP');
+  const down = cluster.start(['down']);
+  await until('SIGTERM is pending', () => /^ShdPnd:\s+0+4000$/m.test(readFileSync(`/proc/${pid}/status`, 'utf8')));
+  down.kill('SIGKILL');
+  await down.ended;
+
+  const up = await cluster.run(['up', '--detach']);
+  t.is(up.code, 0, up.stderr);
+  t.false(isAlive(pid));
+  t.like(await cluster.run(['status']), { code: 0 });
 });

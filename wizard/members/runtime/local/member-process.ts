@@ -5,14 +5,17 @@ import { ensureFolder, privateMode } from '#pki';
 import { runFolder } from '../../../dir/layout.js';
 import { chownTree, foreignOwner } from '../../../dir/ownership.js';
 import {
+  isStopping,
   membersWithPidFiles,
   recordPid,
   recordStarting,
+  recordStopping,
   removePidFiles,
   requireLocalPid,
   requireLocalPids,
 } from '../../../dir/pid-files.js';
 import { processIdentity } from '../../../dir/process-identity.js';
+import { mapConcurrent } from '../../../util/concurrent.js';
 import { WizardError } from '../../../util/errors/errors.js';
 import { command, completeStoreHint } from '../../../util/errors/hints.js';
 import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
@@ -103,11 +106,21 @@ function whenEnded(child: ChildProcess, dir: string, name: string, logFrom: numb
  */
 export async function stopMember(dir: string, name: string): Promise<boolean> {
   const pid = await requireLocalPid(dir, name);
-  // Wait by process identity. A process without a pid file is found by its environment, which disappears before the
-  // process has exited.
-  if (pid !== undefined) await stopProcess(`member ${name}`, processIdentity(pid));
+  if (pid !== undefined) {
+    // Wait by process identity. A process without a pid file is found by its environment, which disappears before the
+    // process has exited.
+    const identity = processIdentity(pid);
+    // A full disk must not prevent the stop.
+    await recordStopping(dir, name).catch(() => {});
+    await stopProcess(`member ${name}`, identity);
+  }
   await removePidFiles(dir, name);
   return pid !== undefined;
+}
+
+/** Completes the stops that an interrupted command has begun. Until then, those members would count as running. */
+export async function finishInterruptedStops(dir: string, names: readonly string[]): Promise<void> {
+  await mapConcurrent(names, async (name) => (await isStopping(dir, name)) && stopMember(dir, name));
 }
 
 /**
