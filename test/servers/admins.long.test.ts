@@ -37,7 +37,7 @@ upkeep: { onHosts: true, backups: { encrypt: true, command: 'cat >/mnt/{name}' }
     await ann.runOk('deploy', '--yes');
     await sendFingerprint(ann, bob);
     // Without systemd it prints a line for cron.
-    const install = `mount -t tmpfs none /run && ${process.execPath} ${main} upkeep --install --identity ${ann.keyFile} --dir ${ann.dir}`;
+    const install = `mount -t tmpfs none /run && ${process.execPath} ${main} upkeep --install --identity ${ann.keyFile} --dir ${ann.dir}; [ $? = 2 ]`;
     const { stdout: cronLine } = await execute(...booted.admin('unshare', '--mount', 'sh', '-c', install));
     const job = cronLine.replace('17 * * * * ', '').replace(' --if-due', '');
     const runTimer = () => execute(...booted.admin('sh', '-c', job));

@@ -57,10 +57,11 @@ upkeep: { onHosts: true, backups: { keep: 1, hostFolder: /mnt/backups, command: 
   await writeFile(config, usual.replace(/^ *Identit.*\n/gm, ''));
   const command = `ssh-add -q ${key} && ${process.execPath} ${main} upkeep --install --dir ${dir}`;
   // Without systemd it only prints a line for cron.
-  const { stderr } = await execute(
+  const installing = execute(
     ...booted.admin('unshare', '--mount', 'ssh-agent', 'sh', '-c', `mount -t tmpfs none /run && ${command}`),
   );
-  t.regex(stderr, /a timer can't log in to m1 without your SSH agent/);
+  const { message } = await t.throwsAsync(installing, { code: 2 });
+  t.regex(message, /a timer can't log in to m1 without your SSH agent/);
   t.regex((await quorate('upkeep')).stderr, /hosts: m1: .* refuses the login/);
 });
 

@@ -62,6 +62,7 @@ requires('ps').test(
 requires('ps').test("a Mac's hourly cron line runs upkeep once a day", async (t) => {
   const { environment, cluster } = await runningOnMac(t);
   const installed = await cluster.run(['upkeep', '--install'], environment);
+  t.is(installed.code, 2);
   const job = /^17 \* \* \* \* (.* --if-due .*)/.exec(installed.stdout)?.[1] ?? t.fail(installed.stderr);
   t.like(await shell(job, environment), { failed: false });
   const lastRun = (): string => readState(cluster.dir, 'upkeep').backups.ranAt;

@@ -163,7 +163,7 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
     const line = cronLine(options);
     const owner = await foreignOwner(dir);
     const edit = owner === undefined ? 'crontab -e' : `crontab -u "$(id -un ${owner.uid})" -e`;
-    terminal.say(`this machine does not run systemd; add this line with ${edit}:`);
+    leaveStep(terminal, `this machine does not run systemd; add this line with ${edit}:`);
     terminal.result(line);
     terminal.say(`after its first scheduled time, check that cron has run it: ${command('upkeep --status')}`);
   }
