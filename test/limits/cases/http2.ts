@@ -100,7 +100,11 @@ export const http2Cases: readonly LimitCase[] = [
     variant: 'below the limit',
     limit: 32_768,
     factors: [1],
-    cross: async ({ client }, count) => [...(await atOnce(count, () => openWatch(client))), await client.put('k')],
+    // The first batch is more than the member allows at first, and less than the 5,000 frames that Node's client queues.
+    cross: async ({ client }, count) => [
+      ...(await inBatches(count, 4800, () => openWatch(client))),
+      await client.put('k'),
+    ],
   },
   {
     subject: 'open streams per connection',
