@@ -15,6 +15,8 @@ async function guarded(script: string): Promise<string> {
 const refusals: Readonly<Record<string, string>> = {
   'net.connect(2379, "192.0.2.1")': 'connect ENETUNREACH 192.0.2.1:2379',
   'new net.Socket().connect(2379, "2001:db8::1")': 'connect ENETUNREACH 2001:db8::1:2379',
+  // A booted server's private address, from outside its network.
+  'net.connect(2379, "fd78::11")': 'connect ENETUNREACH fd78::11:2379',
   'tls.connect({ host: "192.0.2.1", port: 2379 })': 'connect ENETUNREACH 192.0.2.1:2379',
   'https.get("https://192.0.2.1")': 'connect ENETUNREACH 192.0.2.1:443',
   'http2.connect("https://m1.example:2379")': 'getaddrinfo EAI_AGAIN m1.example',

@@ -9,20 +9,32 @@ import { syncBuiltinESMExports } from 'node:module';
 import { BlockList, isIP, isIPv6, type LookupFunction, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
-const ownNetworks = new BlockList();
-ownNetworks.addSubnet('127.0.0.0', 8);
-ownNetworks.addAddress('0.0.0.0');
-ownNetworks.addSubnet('::', 127, 'ipv6');
-// The networks of booted servers: test/servers/containers.sh.
-ownNetworks.addSubnet('10.78.0.0', 15);
-ownNetworks.addSubnet('fd78::', 64, 'ipv6');
-// Links between the network namespaces of tests. The range is reserved for tests by RFC 2544.
-ownNetworks.addSubnet('198.18.0.0', 15);
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
 
+/** Returns a function that tells whether an address is in a subnet. */
+function subnet(network: string, prefix: number): (address: string) => boolean {
+  const list = new BlockList();
+  list.addSubnet(network, prefix, familyOf(network));
+  return (address) => list.check(address, familyOf(address));
+}
+
+const localNetworks = [subnet('127.0.0.0', 8), subnet('0.0.0.0', 32), subnet('::', 127)];
+
+const testNetworks = [
+  // Booted servers: test/servers/containers.sh.
+  subnet('10.78.0.0', 15),
+  subnet('fd78::', 64),
+  // Links between the network namespaces of tests. The range is reserved for tests by RFC 2544.
+  subnet('198.18.0.0', 15),
+];
+
+/** From outside a test's network, its addresses would be sent to the default route. */
 function isOwnAddress(address: string): boolean {
-  if (ownNetworks.check(address, isIPv6(address) ? 'ipv6' : 'ipv4')) return true;
-  const ownAddresses = Object.values(networkInterfaces()).flat();
-  return ownAddresses.some((each) => each?.address === address);
+  if (localNetworks.some((contains) => contains(address))) return true;
+  const ownAddresses = Object.values(networkInterfaces()).flatMap((list = []) => list.map((each) => each.address));
+  return (
+    ownAddresses.includes(address) || testNetworks.some((contains) => contains(address) && ownAddresses.some(contains))
+  );
 }
 
 /** The addresses of a name according to /etc/hosts. Any other name would be sent to a DNS server. */
