@@ -168,7 +168,7 @@ requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
       await runOk(t, cluster, 'user', 'revoke', 'con', 'writer');
     }
     for (const [options, warning] of [
-      [[], /con gains readwrite prefix \/app\/ until 2099-03-31/],
+      [[], /con gains write prefix \/app\/ until 2099-03-31/],
       [['--until', '2099-12-31'], /extends the access of con beyond 2099-03-31/],
     ] as const) {
       await request('writer', ...options);
