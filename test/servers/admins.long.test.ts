@@ -157,7 +157,12 @@ for (const hasEdit of [false, true])
         t.deepEqual(await writers(), ['OK', 'OK']);
       }
       const colleague = await pull();
-      t.notRegex((await colleague.quorate('doctor', '--json')).stdout, /record-lost|edit-pending/);
+      const { found }: { found: { code: string; where: string }[] } = JSON.parse(
+        (await colleague.quorate('doctor', '--json')).stdout,
+      );
+      const pending = found.filter(({ code }) => /record-lost|edit-pending/.test(code)).map(({ where }) => where);
+      // Until an apply, the host has the files of 0.9.0.
+      t.deepEqual(pending, hasEdit ? [] : ['files on hosts']);
       t.is(await (await clientOf(t, network, colleague, 'bob'))('get', '/app/a'), '/app/a\n1');
     },
   );
