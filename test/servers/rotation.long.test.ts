@@ -39,11 +39,12 @@ onServers.test(
     t.is(await writable(newApp), 0);
 
     await servers[2].stop();
-    t.is((await quorate('cert', 'rotate-ca', '--finish')).code, 1);
+    // Since that revocation, app has only certificates of the old CA, so locking it out needs --yes.
+    t.is((await quorate('cert', 'rotate-ca', '--finish', '--yes')).code, 1);
     await servers[2].boot();
     await until('all members accept the old kit', async () => (await writable(oldApp).catch(() => 0)) === 3);
 
-    await runOk('cert', 'rotate-ca', '--finish');
+    await runOk('cert', 'rotate-ca', '--finish', '--yes');
     t.deepEqual(await Promise.all([newRoot, oldRoot, newApp].map(writable)), [3, 0, 0]);
   },
 );

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { findInPath } from '../../wizard/util/find-in-path.js';
 import { version } from '../../wizard/version.js';
 import { binaryOf, withVersions } from '../support/etcd-releases.js';
+import { allowDoctorErrors } from '../support/final-checks/index.js';
 import { execute } from '../support/programs.js';
 import { adminOf } from './quorate.js';
 import { bootServers, onServers, onServersWith, type Server } from './servers.js';
@@ -73,6 +74,7 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
 const withTwoVersions = withVersions(['3.4'], onServersWith('etcd-3.5'));
 
 withTwoVersions.test('etcd is upgraded by one minor version under load, and not back', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
   const servers = await bootServers(t, 3);
   const { dir, quorate, runOk } = await adminOf(t, servers, 'etcd');
   const [older, newer] = [binaryOf('3.4'), (await findInPath('etcd-3.5')) ?? ''];

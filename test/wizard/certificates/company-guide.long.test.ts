@@ -24,9 +24,10 @@ serial('running etcd members move to a CA that forbids the default name of peers
   const next = pki.issue('next');
   t.regex((await rotate(1, ...next)).stderr, /set pki\.peerDomain to corp\.example/);
   cluster.writePlan((text) => `${text}pki: { peerDomain: corp.example }\n`);
-  await rotate(2, ...next);
-  t.regex((await rotate(1, '--finish')).stderr, /pending settings\nhint: quorate up/);
+  // The edit was not applied first, so the members have to load it before the rotation can continue.
+  t.regex((await rotate(1, ...next)).stderr, /hint: quorate up .*, then run the same command again/);
   await exits(t, cluster, 0, 'up', '-d');
+  await rotate(2, ...next);
   await rotate(0, '--finish');
   t.true(await canWrite(cluster, copyKit(cluster, 'app')));
 });

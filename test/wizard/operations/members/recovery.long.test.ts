@@ -55,8 +55,9 @@ requires('etcd-3.5').serial('members that joined in one recovery count as voters
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
   // The final checks have to find this etcd too.
   process.env.PATH = `${bin}:${process.env.PATH}`;
+  process.env.QUORATE_TEST_ACCEPTED_ETCD = '3.5.16';
   const run = (...args: string[]) => cluster.run(args);
-  await run('up', '-d');
+  t.like(await run('up', '-d'), { code: 0 });
   for (const [lost, survivor] of [
     ['m2', 'm1'],
     ['m2', 'm1'],
