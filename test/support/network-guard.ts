@@ -15,10 +15,13 @@ export const guardOption = `--import=${guardUrl}`;
 export async function guardNetwork(): Promise<void> {
   await import(guardUrl);
   process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${guardOption}`.trim();
+  // Other programs, such as ssh and Patroni, then send no queries to the DNS servers.
+  process.env.RES_OPTIONS = 'attempts:0';
 }
 
 /** The environment for a program that has to reach the registry. */
 export const withoutGuard = (environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv => ({
   ...environment,
   NODE_OPTIONS: environment.NODE_OPTIONS?.replace(guardOption, ''),
+  RES_OPTIONS: undefined,
 });
