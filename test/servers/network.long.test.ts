@@ -18,9 +18,9 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
     await link('up');
     await until('h2 is reachable', isReachable);
   };
-  const cutAfter = async (ms: number, ...words: readonly string[]): Promise<void> => {
+  const cutAfter = async (moment: () => Promise<unknown>, ...words: readonly string[]): Promise<void> => {
     const deploy = quorate('deploy', '--yes', ...words);
-    await pause(ms);
+    await moment();
     await link('down');
     const { code, stderr } = await deploy;
     t.is(code, 1, stderr);
@@ -28,17 +28,17 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   };
   // While it looks, and while it copies.
   for (const ms of [500, 2000]) {
-    await cutAfter(ms);
+    await cutAfter(() => pause(ms));
     await reconnect();
   }
   await runOk('deploy', '--yes');
   // While members restart. The others serve.
-  const from = performance.now();
-  await runOk('deploy', '--restart', '--yes');
-  const restartMs = performance.now() - from;
-  for (const ms of [0.2, 0.35].map((share) => Math.round(share * restartMs))) {
-    await cutAfter(ms, '--restart');
-    t.is((await quorate('kv', 'put', '/app/x', `${ms}`)).code, 0);
+  const readRuns = () => Promise.all(booted.servers.map(({ run }) => run('systemctl show -p InvocationID quorate')));
+  for (const count of [1, 2]) {
+    const before = await readRuns();
+    const haveRestarted = async () => (await readRuns()).filter((run) => !before.includes(run)).length >= count;
+    await cutAfter(() => until(`${count} of the members have restarted`, haveRestarted, 180_000), '--restart');
+    t.is((await quorate('kv', 'put', '/app/x', `${count}`)).code, 0);
     await reconnect();
     await runOk('deploy', '--yes');
   }
