@@ -115,7 +115,7 @@ test('a stopped cluster loses a user only with --yes', async (t) => {
   edit(/users: .*/, 'users: []');
   const record = read('applied.yaml');
   t.regex(await exits(2, 'apply'), /the plan no longer has app/);
-  t.regex(await exits(1, 'init --yes'), /init removes no user\nhint: .*quorate apply/);
+  t.regex(await exits(1, 'init --yes'), /init removes no user; nothing was changed\nhint: .*quorate apply/);
   t.is(read('applied.yaml'), record);
   await exits(0, 'apply --yes');
   await exits(0, 'up -d');
