@@ -33,7 +33,8 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   }
   await runOk('deploy', '--yes');
   // While members restart. The others serve.
-  const readRuns = () => Promise.all(booted.servers.map(({ run }) => run('systemctl show -p InvocationID quorate')));
+  const readRuns = () =>
+    Promise.all(booted.servers.map((server) => server.run('systemctl show -p InvocationID quorate')));
   for (const count of [1, 2]) {
     const before = await readRuns();
     const haveRestarted = async () => (await readRuns()).filter((run) => !before.includes(run)).length >= count;
