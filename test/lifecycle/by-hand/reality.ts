@@ -1,6 +1,7 @@
 // What really runs, according to etcdctl, systemd and /proc.
 
 import pRetry from 'p-retry';
+import { defaultNodeMajor } from '../../../wizard/members/packaging/node-versions.js';
 import { kitIn, runEtcdctl } from '../../support/etcdctl.js';
 import { execute } from '../../support/programs.js';
 import { Violation } from '../violation.js';
@@ -93,7 +94,7 @@ export async function requireMatch(hosts: Hosts): Promise<void> {
     for (const host of hosts.all) await hosts.run(host, 'systemctl is-active quorate-upkeep.timer');
 }
 
-export const patchedNodeVersion = '98.1.0';
+export const patchedNodeVersion = `${defaultNodeMajor}.100.0`;
 
 /** `writeNodeMirror` appends the version to the binary. */
 export async function requirePatchedNode(hosts: Hosts): Promise<void> {
