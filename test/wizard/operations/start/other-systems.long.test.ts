@@ -72,6 +72,7 @@ requires('ps').test("a Mac's hourly cron line runs upkeep once a day", async (t)
   t.is(lastRun(), first);
   await runAfter(1);
   t.not(lastRun(), first);
+  t.like(await cluster.run(['upkeep', '--uninstall'], environment), { code: 2 });
 });
 
 test('a Mac gets no cron line for a DIR in Documents', async (t) => {

@@ -264,7 +264,8 @@ async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCo
   const removed = hasSystemd() && (await removeTimer(plan, dir));
   await clearUpkeepResults(dir);
   terminal.result(removed ? `removed ${timerUnitName(plan)}` : `there is no ${timerUnitName(plan)}`);
-  if (!hasSystemd()) terminal.say('remove its line with crontab -e');
+  if (!hasSystemd())
+    leaveStep(terminal, 'this machine does not run systemd; remove the line for upkeep with crontab -e');
   return exitCodes.done;
 }
 
