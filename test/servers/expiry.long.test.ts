@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
+import { allowDoctorErrors } from '../support/final-checks/index.js';
 import {
   applyLongAgo,
   caCase,
@@ -56,6 +57,7 @@ portal: { host: ${address}, member: m1 }`,
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: static pod', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
   const network = await bootServers(t, 0);
   await startKubelet(t, network);
   const { site, runOk } = await oldSite(
@@ -69,6 +71,7 @@ members: [{ name: m1, host: ${nodeAddress} }]`,
 });
 
 onKubernetes.serial('every report names a certificate that is due, and its hint renews it: StatefulSet', async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
   const network = await bootServers(t, 0);
   const node = await startNode(t, network);
   await node.init();
