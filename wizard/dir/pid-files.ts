@@ -25,7 +25,7 @@ const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${n
  */
 const startingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.starting`);
 
-/** A marker that exists while a member is stopped. If the command is killed meanwhile, the process may soon exit. */
+/** A marker that exists from the request to stop a member until its exit, so that it outlasts a killed command. */
 const stoppingPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.stopping`);
 
 const certificatePath = (dir: string, name: string): string =>
