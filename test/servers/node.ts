@@ -3,7 +3,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { appendFile, writeFile } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
@@ -112,7 +112,8 @@ export const eventually = <Result>(attempt: () => Promise<Result>, seconds = 180
 export async function startNode(t: ExecutionContext, network: Network): Promise<KubernetesNode> {
   const version = execFileSync('kubeadm', ['version', '-o', 'short'], { encoding: 'utf8' }).trim();
   await startKubelet(t, network, version);
-  const kubeconfig = join(dirname(network.sshConfig), 'kubeconfig');
+  // Only the admin's machine has this mount. From elsewhere, kubectl would send its requests to the default route.
+  const kubeconfig = join(dirname(network.sshConfig), 'disks/kubeconfig');
   // Inherited by quorate, too.
   process.env.KUBECONFIG = kubeconfig;
   process.env.KUBECACHEDIR = `${kubeconfig}-cache`;
@@ -140,7 +141,7 @@ export async function startNode(t: ExecutionContext, network: Network): Promise<
       await run(
         [`printf %s ${quoteShellIfNeeded(text)} >/run/kubeadm.yaml`, ...phases, 'touch /run/join'].join(' && '),
       );
-      await writeFile(kubeconfig, await run('cat /etc/kubernetes/super-admin.conf'));
+      await shell(`ssh ${nodeAddress} cat /etc/kubernetes/super-admin.conf >${kubeconfig}`);
       await eventually(() =>
         shell('kubectl wait --for=condition=Ready node/node1 && kubectl get serviceaccount default'),
       ).catch(async (error) => {
