@@ -2,7 +2,7 @@
 
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain } from 'node:http';
 import { type RequestOptions, request as requestTls } from 'node:https';
-import { checkServerIdentity, type TLSSocket } from 'node:tls';
+import { checkServerIdentity, TLSSocket } from 'node:tls';
 import { getProxyForUrl } from 'proxy-from-env';
 import { readAtMost } from './input.js';
 
@@ -28,10 +28,10 @@ export interface HttpResponse {
 async function routeOf(url: URL, given: HttpRequest['proxy'], signal: AbortSignal): Promise<RequestOptions> {
   const proxy = given ?? (!/^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname) && getProxyForUrl(url.href));
   if (!proxy) return { agent: false };
-  const { HttpsProxyAgent } = await import('https-proxy-agent');
+  const { ProxyAgent } = await import('./proxy-agent.js');
   return {
     // Destroying the request does not close a connection to a proxy that has not responded.
-    agent: new HttpsProxyAgent(proxy, { signal }),
+    agent: new ProxyAgent(proxy, { signal }),
     // The agent does not pass an IP address on to TLS, which would then verify the proxy's name or `localhost`.
     checkServerIdentity: (_name, certificate) => checkServerIdentity(url.hostname.replace(/^\[|\]$/g, ''), certificate),
   };
@@ -55,12 +55,15 @@ export async function sendRequest(address: string | URL, given: HttpRequest): Pr
         late.abort();
       }, responseTimeoutMs);
     if (checkPeer === undefined) return void request.end(body);
-    request.on('socket', (socket) =>
-      socket.once('secureConnect', () => {
+    request.on('socket', (socket) => {
+      const sendIfTrusted = (): unknown => {
         const error = checkPeer((socket as TLSSocket).getPeerCertificate().raw);
         return error === undefined ? request.end(body) : request.destroy(error);
-      }),
-    );
+      };
+      // A tunnel has finished its handshake already.
+      if (route.agent && socket instanceof TLSSocket) sendIfTrusted();
+      else socket.once('secureConnect', sendIfTrusted);
+    });
   }).finally(() => clearTimeout(timer));
   const bytes = await readAtMost(response, maxResponseBytes, () => new Error('the response is too large'));
   return { status: response.statusCode ?? 0, headers: response.headers, body: bytes };

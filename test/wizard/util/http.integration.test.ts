@@ -1,3 +1,4 @@
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -34,6 +35,13 @@ test('a proxy that does not respond is given up, and its connection is closed', 
   await closed;
 });
 
+test("a proxy's refusal is returned, without a check of the server", async (t) => {
+  const proxy = createServer().on('connect', (_, socket: Socket) => socket.end('HTTP/1.1 407 Sign in\r\n\r\n'));
+  const address = await listen(t, proxy);
+  const options = { proxy: `http://${address}`, maxResponseBytes: 1, checkPeer: () => new Error('checked') };
+  t.like(await sendRequest(`https://${address}`, options), { status: 407 });
+});
+
 requires('openssl').test('nothing is sent to a server that the check rejects, with or without a proxy', async (t) => {
   const pki = new CompanyPki(temporaryFolder(t));
   pki.issue('server');
@@ -49,7 +57,9 @@ requires('openssl').test('nothing is sent to a server that the check rejects, wi
     const options = { proxy, rejectUnauthorized: false, maxResponseBytes: 1 };
     const rejected = sendRequest(`${url}/rejected`, { ...options, checkPeer: () => new Error('another key') });
     await t.throwsAsync(rejected, { message: 'another key' });
-    await sendRequest(`${url}/accepted`, { ...options, checkPeer: () => undefined });
+    const checkPeer = (der?: Buffer) =>
+      der?.equals(new X509Certificate(keys.cert).raw) ? undefined : new Error('no handshake yet');
+    await sendRequest(`${url}/accepted`, { ...options, checkPeer });
   }
   t.deepEqual(paths, ['/accepted', '/accepted']);
 });
