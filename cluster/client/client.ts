@@ -134,6 +134,11 @@ export class EtcdClient implements AsyncDisposable {
     return this.#calls.endpoints;
   }
 
+  /** @internal After a successful call without an endpoint, the one that has answered. */
+  get preferredEndpoint(): string {
+    return this.#calls.preferredEndpoint;
+  }
+
   /** Uses this token from now on; undefined for none. */
   useToken(token: string | undefined): void {
     this.#calls.token = token;

@@ -97,6 +97,11 @@ export class FailoverCaller {
     return this.#channels.map(({ endpoint }) => endpoint.text);
   }
 
+  /** The endpoint that gets the next call first. After a successful call, it is the one that has answered. */
+  get preferredEndpoint(): string {
+    return this.endpoints[this.#preferred] ?? '';
+  }
+
   /** Sends a call to this endpoint only. */
   at<Shape, Response>(
     endpoint: string,

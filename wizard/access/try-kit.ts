@@ -52,7 +52,7 @@ export async function testGrantedAccess(client: EtcdClient, name: string, signal
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return { checks: [noIdentity(error, name)] };
   }
-  const connection = ok('connection', `connected to ${client.endpoints.join(', ')} with mutual TLS`);
+  const connection = ok('connection', `connected to ${client.preferredEndpoint} with mutual TLS`);
   const identity = ok(
     'identity',
     `signed in as ${quoteIfNeeded(name)}, with ${roles.length === 0 ? 'no roles' : `the roles ${roles.map(quoteIfNeeded).join(', ')}`}`,

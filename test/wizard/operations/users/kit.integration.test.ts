@@ -17,7 +17,7 @@ import { Encrypter } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
 import { PkiError } from '#pki';
-import { testKit } from '../../../../wizard/access/try-kit.js';
+import { type KitCheck, testKit } from '../../../../wizard/access/try-kit.js';
 import { packKit, unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
 import { findKit, installKitKey, type KitFolder } from '../../../../wizard/operations/users/kit-folder.js';
 import { requestAccess } from '../../../../wizard/operations/users/request.js';
@@ -26,20 +26,24 @@ import { etcdctlFor } from '../../../support/etcdctl.js';
 import { filesBelow, temporaryFolder } from '../../../support/folders.js';
 import { copyOut } from '../../../support/kit-copies.js';
 import { appliedCluster } from '../../../support/local-cluster.js';
+import { freePort } from '../../../support/ports.js';
 import { quorate, runHere } from '../../../support/quorate.js';
 import { requires } from '../../../support/required-tools.js';
 
 const { signal } = new AbortController();
 
-async function triedWith({ name, endpoints, ca, certificate, key }: KitFolder): Promise<string[]> {
+async function checksOf({ name, endpoints, ca, certificate, key }: KitFolder): Promise<readonly KitCheck[]> {
   const read = (path: string): string => readFileSync(path, 'utf8');
   const client = EtcdClient.connect({ endpoints, tls: { ca: read(ca), cert: read(certificate), key: read(key) } });
   try {
-    return (await testKit(client, name, signal)).map(({ what, outcome }) => `${what} ${outcome}`);
+    return await testKit(client, name, signal);
   } finally {
     client.close();
   }
 }
+
+const triedWith = async (kit: KitFolder): Promise<string[]> =>
+  (await checksOf(kit)).map(({ what, outcome }) => `${what} ${outcome}`);
 
 /** From a request on the user's machine to a user who has left. */
 const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
@@ -76,6 +80,9 @@ const lifeOf = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   t.deepEqual(await triedWith(ann), ['connection ok', 'identity ok', 'allowed ok', 'refused ok']);
   const root = await findKit(cluster.at('users/root'));
   t.deepEqual(await triedWith(root), ['connection ok', 'identity ok', 'allowed ok', 'refused left-out']);
+  const stopped = `https://127.0.0.1:${await freePort()}`;
+  const [connection] = await checksOf({ ...ann, endpoints: [stopped, ...ann.endpoints] });
+  t.is(connection?.said, `connected to ${ann.endpoints[0]} with mutual TLS`);
 
   const etcdctl = etcdctlFor({ kit: { folder: again, name: 'ann' } });
   const [, lease = ''] = /lease ([0-9a-f]+) granted/.exec(await etcdctl('lease', 'grant', '600')) ?? [];
