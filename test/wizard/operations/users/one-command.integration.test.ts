@@ -26,7 +26,7 @@ for (const engine of bothEngines) {
     t.regex((await run(`user add --from ${list}`)).stderr, /line 3: .*\n.*line 4: /);
     writeFileSync(list, 'name,role,until\nann,writer,\nbo,audit,2098-01-31\n');
     await runOk('user add ann --role writer');
-    t.regex(await runOk(`user add --from ${list}`), /^added bo \(/m);
+    t.regex(await runOk(`user add --from ${list}`), /^added bo \(.*for ann, writer: .*for bo, audit: /ms);
     await runOk('user passwd bo --no-restart');
     await runOk('user add cy --like bo');
     t.deepEqual(

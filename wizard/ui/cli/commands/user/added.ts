@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readCertificate } from '#pki';
 import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
 import type { Verification } from '../../../../access/probes/verification.js';
-import { resultingAccess, type UserAccess } from '../../../../access/resulting.js';
+import { describeRole, resultingAccess, type UserAccess } from '../../../../access/resulting.js';
 import { applicationFiles } from '../../../../artifacts/application-kit.js';
 import { isLimited } from '../../../../artifacts/withheld-kits.js';
 import { kitFiles, kitFolder } from '../../../../dir/layout.js';
@@ -66,9 +66,19 @@ async function describeKit({ terminal, dir }: Context, { name, password }: User)
   ].join(', ');
 }
 
+/** Lists the roles of the added users. If these differ, each line begins with the users who have its role. */
+function accessOfAdded(result: AddedUsers): Fact {
+  const held = result.added.flatMap(({ user: { name } }) =>
+    (accessOf(result, name)?.roles ?? []).map((role) => ({ name, role })),
+  );
+  const holders = [...Map.groupBy(held, ({ role }) => describeRole(role))];
+  if (holders.every(([, users]) => users.length === result.added.length))
+    return accessFact(held.map(({ role }) => role));
+  return ['Access', ...holders.map(([role, users]) => `for ${formatNames(users.map(({ name }) => name))}, ${role}`)];
+}
+
 async function factsOf(context: Context, result: AddedUsers): Promise<readonly Fact[]> {
   const users = result.added.map(({ user }) => user);
-  const roles = users.flatMap(({ name }) => accessOf(result, name)?.roles ?? []);
   const withKits = result.added.flatMap(({ user, isWithheld }) => (isWithheld ? [] : user));
   const settings = withKits
     .filter(hasApplication)
@@ -76,7 +86,7 @@ async function factsOf(context: Context, result: AddedUsers): Promise<readonly F
   const kits = await Promise.all(withKits.map((user) => describeKit(context, user)));
   if (withKits.length < users.length) kits.push('none until auth is enabled, because it would have all permissions');
   const facts: Fact[] = [['Kit', ...kits]];
-  if (result.after.unreachable === undefined) facts.unshift(accessFact(roles));
+  if (result.after.unreachable === undefined) facts.unshift(accessOfAdded(result));
   if (settings.length > 0) facts.push(['Settings', ...new Set(settings)]);
   return facts;
 }
