@@ -34,7 +34,14 @@ export interface UserReport {
   readonly sharedWith?: Owner;
 }
 
-function heldRole(user: ResolvedUser, role: string, now: Date): RoleReport {
+/** The end date of a role that only the store has, as after a restore with `--keep-users`. */
+function storedEndDate({ store }: AccessFacts, user: string, role: string): string | undefined {
+  const ends = (store.dates ?? []).flatMap((date) => (date.user === user && date.role === role ? date.endsAt : []));
+  return ends.length === 0 ? undefined : new Date(Math.min(...ends)).toISOString();
+}
+
+function heldRole(facts: AccessFacts, user: ResolvedUser, role: string): RoleReport {
+  const { now } = facts;
   const { grants, logged, record, isBehind } = user;
   const grant = grants.find((each) => each.role === role);
   if (grant !== undefined) {
@@ -44,7 +51,9 @@ function heldRole(user: ResolvedUser, role: string, now: Date): RoleReport {
   const open = logged.open.find((each) => each.role === role);
   const last = logged.ended.get(role);
   const source = (open?.source ?? (isBehind || last === 'request' ? last : undefined) ?? 'store') as GrantSource;
-  return { role, source, until: open?.until, state: source === 'store' ? 'active' : 'overdue' };
+  if (source !== 'store') return { role, source, until: open?.until, state: 'overdue' };
+  const until = open?.until ?? storedEndDate(facts, user.name, role);
+  return { role, source, until, state: hasEnded({ until }, now) ? 'overdue' : 'active' };
 }
 
 /**
@@ -62,7 +71,7 @@ export function reportAccess(facts: AccessFacts, isObserved = true, names = allN
     if (held === undefined && !isExpected) return [];
     const order = (role: string): number => user.grants.findIndex((grant) => grant.role === role) >>> 0;
     const grants = [
-      ...(held ?? []).map((role) => heldRole(user, role, now)),
+      ...(held ?? []).map((role) => heldRole(facts, user, role)),
       ...missing.map((grant): RoleReport => ({ ...grant, state: isObserved ? 'pending' : 'unverified' })),
     ].sort((a, b) => order(a.role) - order(b.role));
     const failingSince = user.record?.failing?.since;

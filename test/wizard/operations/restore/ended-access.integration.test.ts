@@ -27,6 +27,7 @@ requires('etcdctl').test(
     const theirs = etcdctlFor(asUser(other.cluster, 'root'));
     await theirs('user', 'add', 'ops:theirs');
     await theirs('user', 'grant-role', 'ops', 'root');
+    await other.runOk('user add guest --read /g/ --until 2098-01-31');
     await other.runOk(`snapshot save ${file}`);
 
     const { cluster, run, runOk } = await prepared(t, {});
@@ -38,10 +39,13 @@ requires('etcdctl').test(
     );
     for (const before of ['status', 'down']) {
       await runOk(before);
-      t.regex(await runOk(`snapshot restore ${file} --yes`), /of another cluster.*does not know: ops;/s);
+      const said = await runOk(`snapshot restore ${file} --yes`);
+      t.regex(said, /of another cluster.*does not know: guest, ops;/s);
+      t.notRegex(said, /without --backup/);
       t.false(await signsIn(), before);
     }
     await runOk(`snapshot restore ${file} --yes --keep-users`);
     t.true(await signsIn());
+    t.regex(await runOk('user show guest'), /guest-reader: .*; until 2098-01-31/);
   },
 );

@@ -133,10 +133,12 @@ export const memberLines = (members: ObservedCluster['members']): readonly strin
 /**
  * Names the members whose data a backup replaces. A restore does not download it, so only serving members have a
  * revision.
+ * @param isConfirmed - Whether the steps follow without a question, so that advice would come too late.
  */
 export function newerDataWarnings(
   steps: readonly RecoveryStep[],
   { members, clusters, isRestoring }: ObservedCluster,
+  isConfirmed: boolean,
 ): readonly string[] {
   const loss = possibleLoss(steps);
   if (loss.kind !== 'backup') return [];
@@ -152,7 +154,7 @@ export function newerDataWarnings(
   const isGivenUp =
     isRestoring ||
     steps.some((step) => step.kind === 'update-plan' && names.some((name) => step.members.includes(name)));
-  const advice = isGivenUp ? '' : `: to continue from it, run ${command('recover')} without --backup`;
+  const advice = isGivenUp || isConfirmed ? '' : `: to continue from it, run ${command('recover')} without --backup`;
   return [`the data of ${names.join(', ')} may be newer than the backup${advice}`];
 }
 

@@ -16,13 +16,16 @@ import { command } from '../../../util/errors/hints.js';
 import { formatNames, quoteIfNeeded } from '../../../util/format.js';
 import type { Terminal } from '../terminal.js';
 
-export function printRecovery(terminal: Terminal, recovery: PlannedRecovery): void {
+/** Prints the steps at once, because held messages would follow their result. */
+export function printRecovery(terminal: Terminal, recovery: PlannedRecovery, isConfirmed: boolean): void {
+  terminal.releaseMessages();
   const { steps, observed } = recovery;
   const summary = summarizeProblem(recovery, observed);
   terminal.say(summary === chosenRestore ? summary : `problem: ${summary}`);
   for (const line of [...memberLines(observed.members), ...recoveryLines(steps)]) terminal.say(line);
   terminal.say(`what may be lost: ${describeLoss(steps)}`);
-  for (const warning of [...newerDataWarnings(steps, observed), ...recoveryWarnings(steps)]) terminal.warn(warning);
+  for (const warning of [...newerDataWarnings(steps, observed, isConfirmed), ...recoveryWarnings(steps)])
+    terminal.warn(warning);
 }
 
 /** Whether the user has chosen to restore a snapshot, and no failure needs an explanation. */
@@ -30,11 +33,11 @@ export const isOnlyRestore = (recovery: PlannedRecovery): boolean =>
   summarizeProblem(recovery, recovery.observed) === chosenRestore;
 
 /** Prints a restore that the user requested. Its steps are always the same, so they are shown only as details. */
-export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery): void {
+export function printRestore(terminal: Terminal, { steps, observed }: PlannedRecovery, isConfirmed: boolean): void {
   recoveryLines(steps).forEach(terminal.detail);
   // The data of a running cluster is normally newer than the snapshot that the user chose.
   const isServing = observed.clusters.some(({ serving }) => serving.length > 0);
-  const newer = isServing ? [] : newerDataWarnings(steps, observed);
+  const newer = isServing ? [] : newerDataWarnings(steps, observed, isConfirmed);
   for (const warning of [...newer, ...recoveryWarnings(steps)]) terminal.warn(warning);
 }
 

@@ -234,7 +234,7 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
     agree: () => requireConfirmation(context, given, question),
     async review(recovery) {
       if (!mayRollBack(recovery)) return;
-      printRecovery(context.terminal, recovery);
+      printRecovery(context.terminal, recovery, given.yes === true);
       await agreeToNewCluster(context, given);
       isRolledBack = true;
     },

@@ -68,8 +68,7 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
     },
     onRestored: (result) => sayRestoredState(terminal, result),
     async review(recovery) {
-      terminal.releaseMessages();
-      printRecovery(terminal, recovery);
+      printRecovery(terminal, recovery, given.yes === true && given.dryRun !== true);
       if (given.dryRun !== true)
         await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
     },

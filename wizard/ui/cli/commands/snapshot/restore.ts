@@ -161,8 +161,8 @@ async function replaceData(
     findBackup: async () => ({ ...status, file: options.file, origin: options.origin, path: given.file }),
     onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
     async review(recovery) {
-      if (!isOnlyRestore(recovery)) printRecovery(terminal, recovery);
-      else printRestore(terminal, recovery);
+      const print = isOnlyRestore(recovery) ? printRestore : printRecovery;
+      print(terminal, recovery, given.yes === true);
       const question = isOnlyRestore(recovery)
         ? `Return ${plan.cluster.name} to ${snapshot}? Later writes are lost.`
         : 'Take these steps?';
