@@ -47,7 +47,9 @@ async function checkCommands(t: ExecutionContext, state: State, tried: readonly 
     if (suggested === undefined || followed.has(suggested) || isUnsuitable.test(suggested)) continue;
     followed.add(suggested);
     const { code, stderr } = await state.run(suggested);
-    if (code !== 0 && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
+    const isTooEarly =
+      /^hint: .*once the members run/m.test(result.stderr) && /the cluster does not respond/.test(stderr);
+    if (code !== 0 && !isTooEarly && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
       problems.push(`${line} suggests ${suggested}: ${stderr}`);
   }
   t.not(suggestions, 0);

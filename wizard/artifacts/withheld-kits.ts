@@ -74,7 +74,7 @@ export async function askWhetherAuthIsOn({ plan, dir, signal, runtime }: Workspa
   }
 }
 
-export const enableAuthStep: NextStep = { text: 'to enable auth', command: ['bootstrap'] };
+export const enableAuthStep: NextStep = { text: 'to enable auth, once the members run', command: ['bootstrap'] };
 
 /** Creates the error for a command whose job is to hand out a certificate for these names. */
 export const authDisabledError = (names: readonly string[], deliberateWay?: string): WizardError =>
