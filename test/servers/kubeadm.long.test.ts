@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { testEngine } from '../support/engines.js';
+import { findDoctorErrors } from '../support/final-checks/doctor.js';
+import { allowDoctorErrors } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
 import { type Admin, adminIn, adminOf, programOf } from './quorate.js';
@@ -28,6 +30,7 @@ async function checkRestore(t: ExecutionContext, { shell }: KubernetesNode, { di
 }
 
 onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its own folders", async (t) => {
+  allowDoctorErrors(t, 'version-flawed');
   const servers = await bootServers(t, 0);
   const node = await startNode(t, servers);
   await node.init();
@@ -89,8 +92,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
   t.deepEqual(await whileWriting(node, () => runOk('bootstrap', '--yes', '--no-restart', ...lockOut)), []);
   await node.restartApiServer();
   await node.shell('kubectl create configmap last');
-  const { code, stdout } = await quorate('doctor');
-  t.not(code, 1, stdout);
+  t.deepEqual(await findDoctorErrors((args) => quorate(...args), { allowed: ['version-flawed'] }), []);
 });
 
 onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {

@@ -186,7 +186,7 @@ withSchedulers.serial('upkeep counts as installed once systemd has run it', asyn
   await waitFor('the timer is active without a login', async () => (await machine.run(timerState)) === 'active\n');
   // The local cluster did not survive the reboot.
   t.regex(
-    await run('rm quorate/backups/*; quorate upkeep --install'),
-    /installed .*\nwarning: its first run failed: backups/,
+    await run('rm quorate/backups/*; quorate upkeep --install; echo $?'),
+    /installed .*\nwarning: its first run failed: backups.*\n2\n$/,
   );
 });
