@@ -103,19 +103,22 @@ const namesOf = ({ subjectAltName }: X509Certificate): string[] =>
 /** 2.5.29.30 in DER. */
 const nameConstraintsId = Buffer.from('0603551d1e', 'hex');
 
-function hasNameConstraints(file: string): boolean {
-  const chain = [file, join(dirname(file), 'ca.crt')].filter(existsSync).map((path) => readFileSync(path, 'utf8'));
+/** Members trust only the signing CA, so the constraints of a root show only in the CA's own chain. */
+function hasNameConstraints(dir: string, file: string): boolean {
+  const chain = [file, join(dirname(file), 'ca.crt'), join(dir, 'pki/ca.crt')]
+    .filter(existsSync)
+    .map((path) => readFileSync(path, 'utf8'));
   const blocks = chain.join('').match(/(?<=BEGIN CERTIFICATE-----)[^-]+/g) ?? [];
   return blocks.some((block) => Buffer.from(block, 'base64').includes(nameConstraintsId));
 }
 
-function compare(file: string, expected: Expectation): string[] {
+function compare(dir: string, file: string, expected: Expectation): string[] {
   const { commonName, keyType, names, impliedNames = [] } = expected;
   const certificate = new X509Certificate(readFileSync(file));
   const actual = { keyType: keyTypeOf(certificate), commonName: certificate.toLegacyObject().subject.CN };
   const actualNames = namesOf(certificate);
   const allowed = [...names, ...impliedNames].map(canonical);
-  const required = new Set(hasNameConstraints(file) ? names.map(canonical) : allowed);
+  const required = new Set(hasNameConstraints(dir, file) ? names.map(canonical) : allowed);
   return [
     ...((keyType ?? actual.keyType) === actual.keyType ? [] : [`has the key type ${actual.keyType}, not ${keyType}`]),
     ...((commonName ?? actual.commonName) === actual.commonName ? [] : [`has the common name ${actual.commonName}`]),
@@ -143,7 +146,10 @@ export function findWrongCertificates(dir: string): string[] {
   return expectations
     .filter(({ path }) => existsSync(join(dir, path)))
     .flatMap((expected) => {
-      const faults = compare(join(dir, expected.path), { ...expected, keyType: expected.keyType ?? defaultKeyType });
+      const faults = compare(dir, join(dir, expected.path), {
+        ...expected,
+        keyType: expected.keyType ?? defaultKeyType,
+      });
       return faults.map((fault) => `${expected.path} ${fault}`);
     });
 }
