@@ -130,8 +130,8 @@ withAnsible.serial(`the playbook of the last release updates its hosts: ${engine
 
   await writeInstallers();
   const update = await play();
-  t.like(update, { succeeded: true, ok: [2, 2, 2] }, update.output);
-  // The included store is a part of the new release.
+  // The included store is a part of the new release, so its hosts restart it, and wait for it in a third task.
+  t.like(update, { succeeded: true, ok: engine === 'etcd' ? [2, 2, 2] : [3, 3, 3] }, update.output);
   const restarted = (await processes()).filter((each) => !before.includes(each));
   t.is(restarted.length, engine === 'etcd' ? 0 : 3);
   t.is(await app('get', '/app/a'), '/app/a\nkept');

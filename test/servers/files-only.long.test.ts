@@ -7,6 +7,7 @@ import { serviceName } from '../../wizard/plan/plan.js';
 import { startApiServer } from '../interop/api-server.js';
 import { installKit } from '../interop/installed-kit.js';
 import { testEngine } from '../support/engines.js';
+import { allowDoctorErrors } from '../support/final-checks/index.js';
 import { temporaryFolder } from '../support/folders.js';
 import { commandsUnder } from '../support/markdown.js';
 import { execute } from '../support/programs.js';
@@ -201,6 +202,7 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
 onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'kube-apiserver').test(
   `${engine}: the generated README installs a static pod, and the API server starts from its kit`,
   async (t) => {
+    allowDoctorErrors(t, 'version-flawed');
     const network = await bootServers(t, 0);
     await startKubelet(t, network);
     const admin = await adminIn(t, network);
