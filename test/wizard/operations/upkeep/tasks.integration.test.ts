@@ -7,6 +7,7 @@ import { openAuthority } from '#pki';
 import { issueAdHocCertificate } from '../../../../wizard/certificates/issue-one.js';
 import { updateCrl } from '../../../../wizard/certificates/revoking.js';
 import { type IssueArguments, parseIssueArguments } from '../../../../wizard/certificates/single-request.js';
+import { hasSystemd } from '../../../../wizard/operations/timer/timer.js';
 import { parsePlanText } from '../../../../wizard/plan/parse.js';
 import { daysAgo } from '../../../support/dates.js';
 import { etcdutl } from '../../../support/etcdctl.js';
@@ -241,6 +242,6 @@ test('status and doctor warn of tasks that fail or are not run any more', async 
   const { code, stdout } = await cluster.run(['doctor']);
   t.is(code, 2, stdout);
   t.regex(stdout, /^warning upkeep: backups: failing since/m);
-  t.is((await cluster.run(['upkeep', '--uninstall'])).code, 0);
+  t.is((await cluster.run(['upkeep', '--uninstall'])).code, hasSystemd() ? 0 : 2);
   t.notRegex((await cluster.run(['status'])).stderr, /upkeep/);
 });
