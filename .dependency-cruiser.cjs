@@ -142,7 +142,7 @@ module.exports = {
       comment: '#pki, #cluster and #templates are for wizard/, test/ and bench/',
       severity: 'error',
       from: matching('^(pki|cluster|templates)/'),
-      to: matching('^dist/'),
+      to: { dependencyTypes: ['aliased-subpath-import'] },
     },
     {
       name: 'hosts-behind-runtime',
@@ -206,7 +206,7 @@ module.exports = {
   options: {
     parser: 'swc',
     tsPreCompilationDeps: true,
-    doNotFollow: { path: ['node_modules', '^dist/'] },
+    doNotFollow: { path: 'node_modules' },
     exclude: { path: '^cluster/wire/generated/' },
   },
 };

@@ -1,8 +1,8 @@
 // A load that switches between two clusters in short slices, so that changes in the machine's speed affect both alike.
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Access } from './client.js';
-import { cpuSeconds } from './processes.js';
-import { type Client, connectClients, type Work } from './requests.js';
+import type { Access } from './client.ts';
+import { cpuSeconds } from './processes.ts';
+import { type Client, connectClients, type Work } from './requests.ts';
 
 export interface AlternatingOptions {
   readonly kind: 'alternating';

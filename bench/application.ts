@@ -1,13 +1,13 @@
 // What an application on etcd's Go client notices of restarts and failures, and how much memory its members use.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Application, type ApplicationReport, totalOf } from '../test/interop/application.js';
-import { leaderOutage, rollingRestarts } from '../test/interop/faults.js';
-import { LocalCluster } from '../test/interop/local-cluster.js';
-import { readMemberPid } from '../wizard/dir/pid-files.js';
-import { type EngineName, quorate } from './clusters.js';
-import { table } from './figures.js';
-import { anonymousMegabytes, memoryMegabytes, say } from './processes.js';
-import type { Section } from './section.js';
+import { Application, type ApplicationReport, totalOf } from '../test/interop/application.ts';
+import { leaderOutage, rollingRestarts } from '../test/interop/faults.ts';
+import { LocalCluster } from '../test/interop/local-cluster.ts';
+import { readMemberPid } from '../wizard/dir/pid-files.ts';
+import { type EngineName, quorate } from './clusters.ts';
+import { table } from './figures.ts';
+import { anonymousMegabytes, memoryMegabytes, say } from './processes.ts';
+import type { Section } from './section.ts';
 
 /** A store to measure: an engine, and the Quorate build that runs it. */
 export interface Store {

@@ -2,13 +2,13 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bootServers } from '../test/servers/boot.js';
-import { releasedMain } from '../test/support/released.js';
-import { Teardowns } from '../test/support/teardowns.js';
-import { type Cluster, type EngineName, engines, quorate } from './clusters.js';
-import { median } from './figures.js';
-import { run, secondsOf } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { bootServers } from '../test/servers/boot.ts';
+import { releasedMain } from '../test/support/released.ts';
+import { Teardowns } from '../test/support/teardowns.ts';
+import { type Cluster, type EngineName, engines, quorate } from './clusters.ts';
+import { median } from './figures.ts';
+import { run, secondsOf } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const commitOf030 = '20460992';
 

@@ -5,9 +5,9 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { connect } from '#cluster';
-import { down, type EngineName, engines, quorate } from './clusters.js';
-import { run } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { down, type EngineName, engines, quorate } from './clusters.ts';
+import { run } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const valueBytes = 1_000_000;
 const valueCount = 1000;

@@ -2,14 +2,14 @@
 import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import type { Throughput } from './alternating-load.js';
-import { ask, converse, requestOf } from './client.js';
-import { type Cluster, runLoad } from './clusters.js';
-import { median, shown, table } from './figures.js';
-import { putOf, withMembers } from './probes.js';
-import { say, secondsOf } from './processes.js';
-import type { Round, Section } from './section.js';
-import { accessFor, type Load, largePutLoads, loads } from './serving.js';
+import type { Throughput } from './alternating-load.ts';
+import { ask, converse, requestOf } from './client.ts';
+import { type Cluster, runLoad } from './clusters.ts';
+import { median, shown, table } from './figures.ts';
+import { putOf, withMembers } from './probes.ts';
+import { say, secondsOf } from './processes.ts';
+import type { Round, Section } from './section.ts';
+import { accessFor, type Load, largePutLoads, loads } from './serving.ts';
 
 const watchSamples = 150;
 const watchTimeoutMs = 10_000;

@@ -1,7 +1,7 @@
 // A minimal client for any etcd v3 server. It uses node:http2 and prepared frames, to leave the CPU to the servers.
 import { readFileSync } from 'node:fs';
 import http2, { type ClientHttp2Session, type ClientHttp2Stream, type IncomingHttpHeaders } from 'node:http2';
-import { FrameReader } from '../cluster/wire/grpc-frames.js';
+import { FrameReader } from '../cluster/wire/grpc-frames.ts';
 
 export interface Access {
   readonly endpoints: readonly string[];

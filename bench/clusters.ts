@@ -1,11 +1,10 @@
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { defaultKeyType, type KeyType } from '#pki';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type Access, ask, connectAll, requestOf } from './client.js';
-import type { LoadOptions } from './load.js';
-import { run, secondsOf } from './processes.js';
+import { type Access, ask, connectAll, requestOf } from './client.ts';
+import type { LoadOptions } from './load.ts';
+import { run, secondsOf } from './processes.ts';
 
 export type EngineName = 'included' | 'etcd';
 export const engines = ['included', 'etcd'] as const;
@@ -19,8 +18,7 @@ export interface Cluster {
   readonly pids: readonly number[];
 }
 
-const here = dirname(fileURLToPath(import.meta.url));
-export const project = join(here, '..', '..');
+export const project = join(import.meta.dirname, '..');
 export const quorate = join(project, 'dist', 'bundle', 'main.js');
 const names = ['m1', 'm2', 'm3'];
 
@@ -110,4 +108,4 @@ export function fileMegabytes({ engine, dir }: Cluster): { readonly state: numbe
 
 /** Runs the load program in a separate process. */
 export const runLoad = async <Result>(options: LoadOptions): Promise<Result> =>
-  JSON.parse(await run(process.execPath, [join(here, 'load.js'), JSON.stringify(options)])) as Result;
+  JSON.parse(await run(process.execPath, [join(import.meta.dirname, 'load.ts'), JSON.stringify(options)])) as Result;

@@ -1,11 +1,11 @@
 // Requests that delete many keys at one revision, and how other clients are served meanwhile.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, type Request, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
-import { fill } from './lists.js';
-import { type Members, probe, putOf, withMembers } from './probes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { ask, type Request, requestOf } from './client.ts';
+import type { Cluster } from './clusters.ts';
+import { fill } from './lists.ts';
+import { type Members, probe, putOf, withMembers } from './probes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const keys = 200_000;
 const lease = 1;

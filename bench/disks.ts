@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
-import { percentile } from './figures.js';
-import { type Connected, type Members, probe, putOf, withMembers } from './probes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { ask, requestOf } from './client.ts';
+import type { Cluster } from './clusters.ts';
+import { percentile } from './figures.ts';
+import { type Connected, type Members, probe, putOf, withMembers } from './probes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const hangMs = 25_000;
 const leaseCount = 20;

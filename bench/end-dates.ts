@@ -1,8 +1,8 @@
 // Fills a cluster with temporary grants, to measure what its members spend on watching their dates.
-import { endDateRole } from '../cluster/operations/end-dates.js';
+import { endDateRole } from '../cluster/operations/end-dates.ts';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, connectAll, type Request, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
+import { ask, connectAll, type Request, requestOf } from './client.ts';
+import type { Cluster } from './clusters.ts';
 
 const grants = 10_000;
 const atOnce = 100;

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Cluster, leaderOf, up } from './clusters.js';
-import { put } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
-import { UnaryConnection } from './unary-connection.js';
+import { type Cluster, leaderOf, up } from './clusters.ts';
+import { put } from './requests.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
+import { UnaryConnection } from './unary-connection.ts';
 
 const putEveryMs = 10;
 const timeoutMs = 30_000;

@@ -1,8 +1,8 @@
 // The loads of go-load/, which uses etcd's Go client: the updates and lists of Kubernetes, and new connections.
-import { compileGoProgram } from '../test/interop/go-programs.js';
-import { type Cluster, quorate } from './clusters.js';
-import { cpuSeconds, memoryMegabytes, run } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { compileGoProgram } from '../test/interop/go-programs.ts';
+import { type Cluster, quorate } from './clusters.ts';
+import { cpuSeconds, memoryMegabytes, run } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 interface GoLoad {
   readonly load: 'create' | 'update' | 'list' | 'connect';

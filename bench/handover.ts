@@ -1,13 +1,13 @@
 // What a planned change of the leader costs clients that write to the followers without pauses or retries.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { readMemberPid } from '../wizard/dir/pid-files.js';
-import { ask, connectAll, type Request, requestOf } from './client.js';
-import { type Cluster, leaderOf, up } from './clusters.js';
-import { median, table } from './figures.js';
-import { put, range } from './requests.js';
-import { measure, type Round, type Section } from './section.js';
-import { UnaryConnection } from './unary-connection.js';
+import { readMemberPid } from '../wizard/dir/pid-files.ts';
+import { ask, connectAll, type Request, requestOf } from './client.ts';
+import { type Cluster, leaderOf, up } from './clusters.ts';
+import { median, table } from './figures.ts';
+import { put, range } from './requests.ts';
+import { measure, type Round, type Section } from './section.ts';
+import { UnaryConnection } from './unary-connection.ts';
 
 const clients = 10;
 /** Of writing, before and after the change. */

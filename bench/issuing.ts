@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Authority, createAuthority, type Issued, writeKeyPair } from '../pki/index.js';
-import { quorate } from './clusters.js';
-import { median, table } from './figures.js';
-import { run, say, secondsOf } from './processes.js';
-import type { Section } from './section.js';
+import { type Authority, createAuthority, type Issued, writeKeyPair } from '../pki/index.ts';
+import { quorate } from './clusters.ts';
+import { median, table } from './figures.ts';
+import { run, say, secondsOf } from './processes.ts';
+import type { Section } from './section.ts';
 
 // Measures how fast client certificates with new P-256 keys are issued by quorate, the openssl command line and cfssl,
 // and how long an apply takes with 1,000 users.

@@ -1,8 +1,8 @@
-import { type Cluster, quorate } from './clusters.js';
-import { fill } from './lists.js';
-import { probe, putOf, withMembers } from './probes.js';
-import { run, secondsOf } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { type Cluster, quorate } from './clusters.ts';
+import { fill } from './lists.ts';
+import { probe, putOf, withMembers } from './probes.ts';
+import { run, secondsOf } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const addMember = (cluster: Cluster, megabytes: number): Promise<Round> =>
   withMembers(cluster, async ([leader, follower]) => {

@@ -1,8 +1,8 @@
-import { type Cluster, fileMegabytes, restart, runLoad } from './clusters.js';
-import type { LoadResult, RequestOptions } from './load.js';
-import { cpuSeconds, memoryMegabytes } from './processes.js';
-import type { Work } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { type Cluster, fileMegabytes, restart, runLoad } from './clusters.ts';
+import type { LoadResult, RequestOptions } from './load.ts';
+import { cpuSeconds, memoryMegabytes } from './processes.ts';
+import type { Work } from './requests.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const maxCompactionSeconds = 600;
 

@@ -3,13 +3,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { type Authority, createAuthority, type Ledger, type LedgerQuery, renewRevocationList } from '../pki/index.js';
-import { quorate } from './clusters.js';
-import { median, table } from './figures.js';
-import { issueAll } from './issuing.js';
-import { run, say, secondsOf } from './processes.js';
+import { type Authority, createAuthority, type Ledger, type LedgerQuery, renewRevocationList } from '../pki/index.ts';
+import { quorate } from './clusters.ts';
+import { median, table } from './figures.ts';
+import { issueAll } from './issuing.ts';
+import { run, say, secondsOf } from './processes.ts';
 
-// Measures the ledger with many certificates: `node dist/bench/ledger.js --certificates 100000 --revoked 10000 --rounds
+// Measures the ledger with many certificates: `node bench/ledger.ts --certificates 100000 --revoked 10000 --rounds
 // 5`. Issuing is measured in alternating rounds on a small and a large ledger.
 
 const { values: options } = parseArgs({

@@ -6,12 +6,12 @@ import type { ClientHttp2Session } from 'node:http2';
 import { request } from 'node:https';
 import { finished } from 'node:stream/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type Access, call, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
-import { median, percentile } from './figures.js';
-import { type Members, type Probed, probe, putOf, withMembers } from './probes.js';
-import { memoryMegabytes, secondsOf } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { type Access, call, requestOf } from './client.ts';
+import type { Cluster } from './clusters.ts';
+import { median, percentile } from './figures.ts';
+import { type Members, type Probed, probe, putOf, withMembers } from './probes.ts';
+import { memoryMegabytes, secondsOf } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const gatewayReaders = 15;
 const keysPerTxn = 100;

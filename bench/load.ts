@@ -1,13 +1,13 @@
-// The load program. Runs in a separate process: `node dist/bench/load.js '{"kind":"requests",…}'` prints the results.
+// The load program. Runs in a separate process: `node bench/load.ts '{"kind":"requests",…}'` prints the results.
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type AlternatingOptions, alternatingLoad } from './alternating-load.js';
-import { type Access, ask, connectAll, requestOf } from './client.js';
-import { percentile } from './figures.js';
-import { cpuSeconds } from './processes.js';
-import { type Client, connectClients, range, type Work } from './requests.js';
-import { type WatchOptions, watchLoad } from './watch-load.js';
+import { type AlternatingOptions, alternatingLoad } from './alternating-load.ts';
+import { type Access, ask, connectAll, requestOf } from './client.ts';
+import { percentile } from './figures.ts';
+import { cpuSeconds } from './processes.ts';
+import { type Client, connectClients, range, type Work } from './requests.ts';
+import { type WatchOptions, watchLoad } from './watch-load.ts';
 
 /**
  * Clients that each send a request when the previous one has finished. Ends after `seconds`, `requests` or a

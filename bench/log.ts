@@ -2,13 +2,13 @@ import { mkdtemp, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Log } from '../cluster/log/log.js';
-import { nodeDisk } from '../cluster/log/node-disk.js';
-import { noMember, index as toIndex, term as toTerm } from '../cluster/numbers.js';
-import type { Entry } from '../cluster/raft/types.js';
-import { percentile, table } from './figures.js';
+import { Log } from '../cluster/log/log.ts';
+import { nodeDisk } from '../cluster/log/node-disk.ts';
+import { noMember, index as toIndex, term as toTerm } from '../cluster/numbers.ts';
+import type { Entry } from '../cluster/raft/types.ts';
+import { percentile, table } from './figures.ts';
 
-// Measures the raft log on this disk: `node dist/bench/log.js --dir FOLDER --seconds 2`. Compare ratios, not absolute
+// Measures the raft log on this disk: `node bench/log.ts --dir FOLDER --seconds 2`. Compare ratios, not absolute
 // figures.
 
 const { values } = parseArgs({

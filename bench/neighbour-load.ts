@@ -1,10 +1,10 @@
-// Misbehaving clients, in a separate process that runs until it is killed: `node dist/bench/neighbour-load.js '{…}'`
+// Misbehaving clients, in a separate process that runs until it is killed: `node bench/neighbour-load.ts '{…}'`
 // prints "ready" once all are connected.
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { callFrames, opening, rawConnection } from '../test/support/raw-http2.js';
-import { type Access, call, connectAll, type Request } from './client.js';
-import { put, range } from './requests.js';
+import { callFrames, opening, rawConnection } from '../test/support/raw-http2.ts';
+import { type Access, call, connectAll, type Request } from './client.ts';
+import { put, range } from './requests.ts';
 
 /** Idle connections, unfinished handshakes, unfinished calls, requests without their last byte, or unread responses. */
 export type Misbehaviour = 'idle' | 'handshake' | 'half-open' | 'half-said' | 'unread-list' | 'unread-value';

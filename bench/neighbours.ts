@@ -1,12 +1,11 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { type Cluster, runLoad } from './clusters.js';
-import type { LoadResult } from './load.js';
-import type { NeighbourOptions } from './neighbour-load.js';
-import { memoryMegabytes } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { join } from 'node:path';
+import { type Cluster, runLoad } from './clusters.ts';
+import type { LoadResult } from './load.ts';
+import type { NeighbourOptions } from './neighbour-load.ts';
+import { memoryMegabytes } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 type Neighbours = Pick<NeighbourOptions, 'badly' | 'connections' | 'calls'>;
 
@@ -20,12 +19,10 @@ const neighbours: Readonly<Record<string, Neighbours | undefined>> = {
   '20 x 20 unread values of 1 MB': { badly: 'unread-value', connections: 20, calls: 20 },
 };
 
-const here = dirname(fileURLToPath(import.meta.url));
-
 /** Resolves once all misbehaving clients are connected. */
 async function begin({ access }: Cluster, which: Neighbours): Promise<ChildProcess> {
   const options: NeighbourOptions = { ...access, ...which };
-  const child = spawn(process.execPath, [join(here, 'neighbour-load.js'), JSON.stringify(options)], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'neighbour-load.ts'), JSON.stringify(options)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   await Promise.race([once(child.stdout, 'data'), once(child, 'exit')]);

@@ -1,8 +1,8 @@
 // Times `status`, `user add` and `user remove` on three local members.
 
-import { type Cluster, quorate } from './clusters.js';
-import { run, secondsOf } from './processes.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { type Cluster, quorate } from './clusters.ts';
+import { run, secondsOf } from './processes.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 async function timeCommands({ dir }: Cluster, round: number): Promise<Round> {
   const name = `new${round}`;

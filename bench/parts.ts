@@ -1,21 +1,21 @@
-// Measures parts that a slower algorithm or a buffered copy would spoil: `node --expose-gc dist/bench/parts.js`. Prints
+// Measures parts that a slower algorithm or a buffered copy would spoil: `node --expose-gc bench/parts.ts`. Prints
 // one figure per line.
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseAddress } from '../cluster/address.js';
-import { checkTxn } from '../cluster/api/services/validation.js';
-import { PasswordHasher } from '../cluster/auth/passwords.js';
-import { FileSource } from '../cluster/byte-source.js';
-import { silentLogger } from '../cluster/logger.js';
-import { Maintenance } from '../cluster/maintenance/index.js';
-import { clusterId, index, memberId, term } from '../cluster/numbers.js';
-import { type Operation, putOperation, type Txn } from '../cluster/operations/kv.js';
-import { TcpPeerNetwork } from '../cluster/peers/peer-network.js';
-import { Backend, Kv } from '../cluster/store/index.js';
-import { IntervalIndex } from '../cluster/watch/interval-index.js';
-import { secondsOf } from './processes.js';
+import { parseAddress } from '../cluster/address.ts';
+import { checkTxn } from '../cluster/api/services/validation.ts';
+import { PasswordHasher } from '../cluster/auth/passwords.ts';
+import { FileSource } from '../cluster/byte-source.ts';
+import { silentLogger } from '../cluster/logger.ts';
+import { Maintenance } from '../cluster/maintenance/index.ts';
+import { clusterId, index, memberId, term } from '../cluster/numbers.ts';
+import { type Operation, putOperation, type Txn } from '../cluster/operations/kv.ts';
+import { TcpPeerNetwork } from '../cluster/peers/peer-network.ts';
+import { Backend, Kv } from '../cluster/store/index.ts';
+import { IntervalIndex } from '../cluster/watch/interval-index.ts';
+import { secondsOf } from './processes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
 const say = (what: string, figure: number, unit: string): boolean =>

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { type Cluster, quorate } from './clusters.js';
-import { secondsOf } from './processes.js';
-import { measure, type Section, sectionOf } from './section.js';
+import { type Cluster, quorate } from './clusters.ts';
+import { secondsOf } from './processes.ts';
+import { measure, type Section, sectionOf } from './section.ts';
 
 // Measures access management and `doctor` with as many users and roles as in a large company.
 

@@ -2,9 +2,9 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, connectAll, type Request, requestOf } from './client.js';
-import { type Cluster, leaderOf } from './clusters.js';
-import type { Round } from './section.js';
+import { ask, connectAll, type Request, requestOf } from './client.ts';
+import { type Cluster, leaderOf } from './clusters.ts';
+import type { Round } from './section.ts';
 
 const timeoutMs = 30_000;
 

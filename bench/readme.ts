@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
-import { project } from './clusters.js';
+import { project } from './clusters.ts';
 
 // bench/README.md has a place for each published section's newest tables, between two comments with the section's name.
 

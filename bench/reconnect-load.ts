@@ -1,4 +1,4 @@
-// node reconnect-load.js ACCESS COUNT: opens that many connections at once, each with a handshake of its own, and reads
+// node reconnect-load.ts ACCESS COUNT: opens that many connections at once, each with a handshake of its own, and reads
 // a key on each. A client that fails tries again. Prints the seconds until all were served, and the number of retries.
 
 import { readFileSync } from 'node:fs';
@@ -6,8 +6,8 @@ import { connect } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type Access, ask, requestOf } from './client.js';
-import { secondsOf } from './processes.js';
+import { type Access, ask, requestOf } from './client.ts';
+import { secondsOf } from './processes.ts';
 
 const maxAttempts = 10;
 const { endpoints, ca, cert, key }: Access = JSON.parse(process.argv[2] ?? '');

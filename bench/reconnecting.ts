@@ -1,13 +1,13 @@
 import { fileURLToPath } from 'node:url';
 import { isMlDsa, type KeyType, supportsMlDsa } from '#pki';
-import type { Cluster } from './clusters.js';
-import { probe, putOf, withMembers } from './probes.js';
-import { cpuSeconds, run } from './processes.js';
-import { type Measured, measure, type Round, type Section, sectionOf } from './section.js';
+import type { Cluster } from './clusters.ts';
+import { probe, putOf, withMembers } from './probes.ts';
+import { cpuSeconds, run } from './processes.ts';
+import { type Measured, measure, type Round, type Section, sectionOf } from './section.ts';
 
 const clientCount = 1000;
 const keyTypes: readonly KeyType[] = ['ecdsa-p256', 'ecdsa-p384', 'rsa-3072', 'ml-dsa-65'];
-const loadProgram = fileURLToPath(new URL('reconnect-load.js', import.meta.url));
+const loadProgram = fileURLToPath(new URL('reconnect-load.ts', import.meta.url));
 
 /** 1,000 clients connect at once, while one that is connected to the leader writes. */
 export const reconnectClients = (cluster: Cluster, to: 'all members' | 'the leader'): Promise<Round> =>

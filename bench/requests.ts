@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
 import type { ClientHttp2Session } from 'node:http2';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type Access, ask, connectAll, converse, type Request, requestOf } from './client.js';
-import { UnaryConnection } from './unary-connection.js';
+import { type Access, ask, connectAll, converse, type Request, requestOf } from './client.ts';
+import { UnaryConnection } from './unary-connection.ts';
 
 const value = randomBytes(256);
 const largeValue = randomBytes(16 * 1024);

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import type { ClientHttp2Session } from 'node:http2';
 import pRetry from 'p-retry';
-import { ask, call, connectAll } from './client.js';
-import { type Cluster, quorate } from './clusters.js';
-import { type Connected, probe, putOf, withMembers } from './probes.js';
-import { run, secondsOf } from './processes.js';
-import { range } from './requests.js';
-import { measureEachAfresh, type Round, type Section } from './section.js';
+import { ask, call, connectAll } from './client.ts';
+import { type Cluster, quorate } from './clusters.ts';
+import { type Connected, probe, putOf, withMembers } from './probes.ts';
+import { run, secondsOf } from './processes.ts';
+import { range } from './requests.ts';
+import { measureEachAfresh, type Round, type Section } from './section.ts';
 
 const valueBytes = 16_000;
 const writers = 16;

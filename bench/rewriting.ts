@@ -2,11 +2,11 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, requestOf } from './client.js';
-import type { Cluster } from './clusters.js';
-import { withMembers } from './probes.js';
-import { put } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { ask, requestOf } from './client.ts';
+import type { Cluster } from './clusters.ts';
+import { withMembers } from './probes.ts';
+import { put } from './requests.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const putsPerCompaction = 10;
 

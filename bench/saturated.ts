@@ -1,12 +1,12 @@
 // Transactions of 100 puts at the leader's limit, and how other clients are served meanwhile.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Access, ask, connectAll } from './client.js';
-import { type Cluster, runLoad } from './clusters.js';
-import { median } from './figures.js';
-import type { LoadResult } from './load.js';
-import { probe, withMembers } from './probes.js';
-import { putsPerBatch, range } from './requests.js';
-import { measure, type Round, type Section, sectionOf } from './section.js';
+import { type Access, ask, connectAll } from './client.ts';
+import { type Cluster, runLoad } from './clusters.ts';
+import { median } from './figures.ts';
+import type { LoadResult } from './load.ts';
+import { probe, withMembers } from './probes.ts';
+import { putsPerBatch, range } from './requests.ts';
+import { measure, type Round, type Section, sectionOf } from './section.ts';
 
 const newClients = 50;
 const warmUpMs = 2000;

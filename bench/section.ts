@@ -1,6 +1,6 @@
-import type { Cluster, EngineName } from './clusters.js';
-import { median, shown, table } from './figures.js';
-import { say } from './processes.js';
+import type { Cluster, EngineName } from './clusters.ts';
+import { median, shown, table } from './figures.ts';
+import { say } from './processes.ts';
 
 /** The result of a section: its tables, and everything that was measured. */
 export interface Section {

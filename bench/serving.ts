@@ -1,9 +1,9 @@
-import type { Access } from './client.js';
-import { type Cluster, leaderOf, runLoad } from './clusters.js';
-import type { LoadResult } from './load.js';
-import { cpuSeconds, memoryMegabytes } from './processes.js';
-import type { Work } from './requests.js';
-import { type Measured, measure, type Round } from './section.js';
+import type { Access } from './client.ts';
+import { type Cluster, leaderOf, runLoad } from './clusters.ts';
+import type { LoadResult } from './load.ts';
+import { cpuSeconds, memoryMegabytes } from './processes.ts';
+import type { Work } from './requests.ts';
+import { type Measured, measure, type Round } from './section.ts';
 
 export interface Load {
   readonly work: Work;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { down, engines, init, project } from './clusters.js';
-import { run, secondsOf } from './processes.js';
-import { measure, type Section, sectionOf } from './section.js';
+import { down, engines, init, project } from './clusters.ts';
+import { run, secondsOf } from './processes.ts';
+import { measure, type Section, sectionOf } from './section.ts';
 
 async function start(dir: string, basePort: number): Promise<number> {
   const seconds = await init('included', dir, basePort);

@@ -1,17 +1,17 @@
 // How long a client that does not cooperate delays the stop of a member.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startAgain } from '../test/interop/faults.js';
-import type { LocalCluster } from '../test/interop/local-cluster.js';
+import { startAgain } from '../test/interop/faults.ts';
+import type { LocalCluster } from '../test/interop/local-cluster.ts';
 import {
   connectStubbornly,
   largeValue,
   type StubbornClient,
   stubbornClients,
-} from '../test/support/stubborn-clients.js';
-import { type Store, withCluster } from './application.js';
-import { table } from './figures.js';
-import { secondsOf } from './processes.js';
-import type { Section } from './section.js';
+} from '../test/support/stubborn-clients.ts';
+import { type Store, withCluster } from './application.ts';
+import { table } from './figures.ts';
+import { secondsOf } from './processes.ts';
+import type { Section } from './section.ts';
 
 /** For the member to read what the client has sent. */
 const settleMs = 500;

@@ -1,11 +1,11 @@
-// Measures the store without network and log: `node dist/bench/store.js [keys]`. Prints one figure per line. CPU is
+// Measures the store without network and log: `node bench/store.ts [keys]`. Prints one figure per line. CPU is
 // that of the whole process, with LMDB's writer thread and garbage collection; `main` is the main thread's share.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { index, type Revision, revision } from '../cluster/numbers.js';
-import { putOperation, type Range, rangeOperation } from '../cluster/operations/kv.js';
-import { Backend, Kv } from '../cluster/store/index.js';
+import { index, type Revision, revision } from '../cluster/numbers.ts';
+import { putOperation, type Range, rangeOperation } from '../cluster/operations/kv.ts';
+import { Backend, Kv } from '../cluster/store/index.ts';
 
 const keyCount = Number(process.argv[2] ?? 200_000);
 const commitEveryMs = 100;

@@ -2,14 +2,14 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { ask, converse, type Request, requestOf } from './client.js';
-import { type Cluster, runLoad } from './clusters.js';
-import { median } from './figures.js';
-import type { LoadResult } from './load.js';
-import { type Members, withMembers } from './probes.js';
-import { anonymousMegabytes, say, secondsOf } from './processes.js';
-import { putsPerBatch, range, type Work } from './requests.js';
-import { measureEachAfresh, type Round, type Section } from './section.js';
+import { ask, converse, type Request, requestOf } from './client.ts';
+import { type Cluster, runLoad } from './clusters.ts';
+import { median } from './figures.ts';
+import type { LoadResult } from './load.ts';
+import { type Members, withMembers } from './probes.ts';
+import { anonymousMegabytes, say, secondsOf } from './processes.ts';
+import { putsPerBatch, range, type Work } from './requests.ts';
+import { measureEachAfresh, type Round, type Section } from './section.ts';
 
 interface Load {
   readonly work: Work;

@@ -1,10 +1,10 @@
 import type { ClientHttp2Session } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import { etcdserverpb } from '../cluster/wire/generated/messages.js';
-import { type Access, call, connectAll, converse, requestOf } from './client.js';
-import { percentile } from './figures.js';
-import { memoryMegabytes } from './processes.js';
-import { put } from './requests.js';
+import { type Access, call, connectAll, converse, requestOf } from './client.ts';
+import { percentile } from './figures.ts';
+import { memoryMegabytes } from './processes.ts';
+import { put } from './requests.ts';
 
 export interface WatchOptions extends Access {
   readonly kind: 'watch';

@@ -1,8 +1,8 @@
-import { type Cluster, runLoad } from './clusters.js';
-import { cpuSeconds } from './processes.js';
-import { type Measured, measure, type Section, sectionOf } from './section.js';
-import { loads, measureServing } from './serving.js';
-import type { WatchOptions, WatchResult } from './watch-load.js';
+import { type Cluster, runLoad } from './clusters.ts';
+import { cpuSeconds } from './processes.ts';
+import { type Measured, measure, type Section, sectionOf } from './section.ts';
+import { loads, measureServing } from './serving.ts';
+import type { WatchOptions, WatchResult } from './watch-load.ts';
 
 const watch = ({ access, pids }: Cluster, options: Pick<WatchOptions, 'keys' | 'seconds'>): Promise<WatchResult> =>
   runLoad({ kind: 'watch', ...access, ...options, pid: pids[0] ?? 0 });

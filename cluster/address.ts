@@ -1,5 +1,5 @@
 import { isIP, type Socket } from 'node:net';
-import { ClusterError } from './errors.js';
+import { ClusterError } from './errors.ts';
 
 /** A listen or dial address. `host` has no brackets around an IPv6 address. */
 export interface Address {

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { ClusterError } from './errors.js';
+import { ClusterError } from './errors.ts';
 
 /** Contents that do not change while they are read piece by piece. */
 export interface ByteSource {

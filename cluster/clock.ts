@@ -1,4 +1,4 @@
-import { turnBudget } from './turn-budget.js';
+import { turnBudget } from './turn-budget.ts';
 
 /** Stops the timer; further calls do nothing. */
 export type Cancel = () => void;

@@ -1,5 +1,5 @@
-import type { ClusterId, Index, MemberId, Term } from './numbers.js';
-import type { Action, ActionOutcome, Caller } from './operations/action.js';
+import type { ClusterId, Index, MemberId, Term } from './numbers.ts';
+import type { Action, ActionOutcome, Caller } from './operations/action.ts';
 
 /** The client's call for which an action is proposed. It is polled, which costs much less than an AbortSignal. */
 export interface Requester {

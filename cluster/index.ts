@@ -1,10 +1,10 @@
 // The public interface of cluster/ for clients (`#cluster`).
 
-export { keyFromLatin1, keyToLatin1 } from './bytes.js';
-export type { AuthClient, AuthState } from './client/auth-calls.js';
-export type { CallOptions, ClientTls } from './client/channel.js';
+export { keyFromLatin1, keyToLatin1 } from './bytes.ts';
+export type { AuthClient, AuthState } from './client/auth-calls.ts';
+export type { CallOptions, ClientTls } from './client/channel.ts';
 /** @internal */
-export { ChannelPool } from './client/channel-pool.js';
+export { ChannelPool } from './client/channel-pool.ts';
 export {
   type Answered,
   type ConnectOptions,
@@ -17,21 +17,21 @@ export {
   type MemberStatus,
   type RaisedAlarm,
   type SnapshotChunk,
-} from './client/client.js';
-export { findEtcdctlProxy } from './client/endpoint.js';
+} from './client/client.ts';
+export { findEtcdctlProxy } from './client/endpoint.ts';
 export {
   type ConnectionFailure,
   connectionFailureOf,
   connectionFailuresOf,
   hasServerResponded,
   isHandshakeFailure,
-} from './client/failure.js';
-export { withTimeout } from './deadline.js';
-export { ClusterError, type ClusterErrorCode, hasCode } from './errors.js';
-export { findPortOwner } from './listener/port-holder.js';
-export { formatHexId, type Revision, revision } from './numbers.js';
-export type { Access, AccessDeclaration, Permission } from './operations/action.js';
-export { type EndDate, endDatePrefix, endDateRole, parseEndDateRole } from './operations/end-dates.js';
+} from './client/failure.ts';
+export { withTimeout } from './deadline.ts';
+export { ClusterError, type ClusterErrorCode, hasCode } from './errors.ts';
+export { findPortOwner } from './listener/port-holder.ts';
+export { formatHexId, type Revision, revision } from './numbers.ts';
+export type { Access, AccessDeclaration, Permission } from './operations/action.ts';
+export { type EndDate, endDatePrefix, endDateRole, parseEndDateRole } from './operations/end-dates.ts';
 export {
   containsKey,
   coversIntervals,
@@ -40,7 +40,7 @@ export {
   intervalOf,
   subtractIntervals,
   union,
-} from './operations/intervals.js';
+} from './operations/intervals.ts';
 export type {
   Compare,
   KeyRange,
@@ -49,7 +49,7 @@ export type {
   ResponseHeader,
   WatchEvent,
   WatchRange,
-} from './operations/kv.js';
+} from './operations/kv.ts';
 export {
   type Bytes,
   deleteOperation,
@@ -57,4 +57,4 @@ export {
   keysWithPrefix,
   putOperation,
   rangeOperation,
-} from './operations/kv.js';
+} from './operations/kv.ts';

@@ -1,4 +1,4 @@
-import { formatHexId, type MemberId } from './numbers.js';
+import { formatHexId, type MemberId } from './numbers.ts';
 
 // Counters and histograms of a member: plain numbers that are updated where things happen and read by /metrics.
 // Updating them must cost almost nothing.

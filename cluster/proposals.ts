@@ -1,9 +1,9 @@
-import type { ProposalId } from './apply/command.js';
-import type { Requester } from './consensus.js';
-import { ClusterError } from './errors.js';
-import { Metrics } from './metrics.js';
-import type { MemberId } from './numbers.js';
-import type { ActionOutcome } from './operations/action.js';
+import type { ProposalId } from './apply/command.ts';
+import type { Requester } from './consensus.ts';
+import { ClusterError } from './errors.ts';
+import { Metrics } from './metrics.ts';
+import type { MemberId } from './numbers.ts';
+import type { ActionOutcome } from './operations/action.ts';
 
 interface Waiter {
   readonly deadline: number;

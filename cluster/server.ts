@@ -1,6 +1,6 @@
 // The public interface of cluster/ for running a member (`#cluster/server`). Separate, so that a client need not load
 // the server.
-export { etcdVersion } from './api/version.js';
+export { etcdVersion } from './api/version.ts';
 export {
   type FlagFinding,
   type FlagGroup,
@@ -9,10 +9,10 @@ export {
   loadConfigFile,
   type MemberConfig,
   readMemberConfig,
-} from './config/index.js';
-export { ClusterError } from './errors.js';
-export { preloadLazyModules } from './member/late-code.js';
-export { openLogger } from './member/logs/log-outputs.js';
-export { Member, type MemberOptions } from './member/member.js';
-export { readTlsPair } from './tls/pair.js';
-export { defaultTlsProtocol } from './tls/protocol.js';
+} from './config/index.ts';
+export { ClusterError } from './errors.ts';
+export { preloadLazyModules } from './member/late-code.ts';
+export { openLogger } from './member/logs/log-outputs.ts';
+export { Member, type MemberOptions } from './member/member.ts';
+export { readTlsPair } from './tls/pair.ts';
+export { defaultTlsProtocol } from './tls/protocol.ts';

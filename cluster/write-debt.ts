@@ -1,5 +1,5 @@
-import type { Clock } from './clock.js';
-import type { Change } from './operations/kv.js';
+import type { Clock } from './clock.ts';
+import type { Change } from './operations/kv.ts';
 
 /** The work that a change causes: one unit, plus one for every 16 KiB, which take about as long to copy. */
 export const workOf = ({ key, value }: Pick<Change, 'key' | 'value'>): number =>

@@ -8,17 +8,17 @@ export {
   type IssueRequest,
   openAuthority,
   openLedger,
-} from './authority/authority.js';
-export { ClientAuthority, type ClientCertificateRequest, recordIssued } from './authority/client-authority.js';
-export { type FoundCertificate, recordFound } from './authority/earlier.js';
+} from './authority/authority.ts';
+export { ClientAuthority, type ClientCertificateRequest, recordIssued } from './authority/client-authority.ts';
+export { type FoundCertificate, recordFound } from './authority/earlier.ts';
 export {
   type AuthorityState,
   authorityFiles,
   authorityPendingError,
   authorityState,
   readRootPem,
-} from './authority/folder.js';
-export { isCreatedByQuorate, validateAuthorityChain, withOwnCertificateFirst } from './authority/foreign-authority.js';
+} from './authority/folder.ts';
+export { isCreatedByQuorate, validateAuthorityChain, withOwnCertificateFirst } from './authority/foreign-authority.ts';
 export {
   type AuthorityCsrOptions,
   authorityNotes,
@@ -28,14 +28,14 @@ export {
   type InstallOptions,
   importAuthority,
   installAuthority,
-} from './authority/import.js';
-export { changePassphrase, type PassphraseChange } from './authority/key.js';
-export type { Certified } from './authority/leaf.js';
-export { openAuthorityKey } from './authority/opened-key.js';
-export { passphraseProblems } from './authority/passphrase.js';
-export { type RenewCrlOptions, renewRevocationList } from './authority/revocation-list.js';
-export { type ClientFilePaths, type ClientFiles, readClientFiles } from './bundles/client-files.js';
-export { createCertificateRequest, type NewCertificateRequest } from './bundles/csr-make.js';
+} from './authority/import.ts';
+export { changePassphrase, type PassphraseChange } from './authority/key.ts';
+export type { Certified } from './authority/leaf.ts';
+export { openAuthorityKey } from './authority/opened-key.ts';
+export { passphraseProblems } from './authority/passphrase.ts';
+export { type RenewCrlOptions, renewRevocationList } from './authority/revocation-list.ts';
+export { type ClientFilePaths, type ClientFiles, readClientFiles } from './bundles/client-files.ts';
+export { createCertificateRequest, type NewCertificateRequest } from './bundles/csr-make.ts';
 export {
   type ExistingKeyPair,
   type KeyPair,
@@ -49,7 +49,7 @@ export {
   writeKeyAndCsr,
   writeKeyPair,
   writeNewCertificate,
-} from './bundles/key-pair.js';
+} from './bundles/key-pair.ts';
 export {
   createPkcs12,
   createTruststore,
@@ -57,10 +57,10 @@ export {
   type Pkcs12Options,
   pkcs12PasswordProblem,
   type TruststoreOptions,
-} from './bundles/pkcs12.js';
-export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.js';
-export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.js';
-export { ignoreMissing } from './files/file-errors.js';
+} from './bundles/pkcs12.ts';
+export { type OutputFile, type WriteOutputOptions, writeOutputFiles } from './bundles/place.ts';
+export { type ErrorDetails, PkiError, type PkiErrorCode } from './errors.ts';
+export { ignoreMissing } from './files/file-errors.ts';
 export {
   changeTimeOf,
   isFolder,
@@ -74,9 +74,9 @@ export {
   readText,
   readTextIfPresent,
   readWholeFile,
-} from './files/read-files.js';
-export { removeStaleTempFiles } from './files/temporary-files.js';
-export { decodeText, decodeTextLossy, hasUtf16Bom, invisibleCharacters } from './files/text.js';
+} from './files/read-files.ts';
+export { removeStaleTempFiles } from './files/temporary-files.ts';
+export { decodeText, decodeTextLossy, hasUtf16Bom, invisibleCharacters } from './files/text.ts';
 export {
   checkFreeSpace,
   ensureFolder,
@@ -87,8 +87,8 @@ export {
   setMode,
   syncFolder,
   writeNewFile,
-} from './files/write-files.js';
-export { refuseCompromisedKey } from './ledger/compromised-keys.js';
+} from './files/write-files.ts';
+export { refuseCompromisedKey } from './ledger/compromised-keys.ts';
 export {
   type CertificateState,
   certificateStates,
@@ -96,20 +96,20 @@ export {
   type RevocationEntry,
   type SerialReservation,
   stateOf,
-} from './ledger/entry.js';
-export { currentUsername, Ledger } from './ledger/ledger.js';
-export type { LedgerQuery, LedgerSortOrder } from './ledger/query.js';
-export type { CrlState } from './ledger/revocations.js';
-export { newSerial, parseSerial } from './ledger/serials.js';
+} from './ledger/entry.ts';
+export { currentUsername, Ledger } from './ledger/ledger.ts';
+export type { LedgerQuery, LedgerSortOrder } from './ledger/query.ts';
+export type { CrlState } from './ledger/revocations.ts';
+export { newSerial, parseSerial } from './ledger/serials.ts';
 export {
   certificateLintRules,
   type LintFinding,
   type LintResult,
   lintBytes,
   lintFile,
-} from './lint/lint.js';
-export { crlRules as listLintRules } from './lint/list-rules.js';
-export { assertCsrAllowed, type CertifyRequest, csrNotes } from './policy/csr-policy.js';
+} from './lint/lint.ts';
+export { crlRules as listLintRules } from './lint/list-rules.ts';
+export { assertCsrAllowed, type CertifyRequest, csrNotes } from './policy/csr-policy.ts';
 export {
   constraintFindings,
   type FieldFinding,
@@ -118,13 +118,13 @@ export {
   isCutShort,
   type LeafRequest,
   requireValidAuthority,
-} from './policy/policy.js';
-export { authorityPublicKey, checkTokenLogin } from './token/key.js';
-export { isTokenUri, tokenUriProblems } from './token/uri.js';
-export { canSignAuthorities, missingPathLengths } from './verify/chain.js';
-export { authorityUsageFindings, type CertificateExpectations, type CertificateUse } from './verify/content.js';
-export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.js';
-export { type Finding, type FindingCode, findingImpacts } from './verify/finding.js';
+} from './policy/policy.ts';
+export { authorityPublicKey, checkTokenLogin } from './token/key.ts';
+export { isTokenUri, tokenUriProblems } from './token/uri.ts';
+export { canSignAuthorities, missingPathLengths } from './verify/chain.ts';
+export { authorityUsageFindings, type CertificateExpectations, type CertificateUse } from './verify/content.ts';
+export { daysLeft, earlyRenewalTime, renewalTime } from './verify/dates.ts';
+export { type Finding, type FindingCode, findingImpacts } from './verify/finding.ts';
 export {
   inspectAuthority,
   inspectCertificate,
@@ -132,9 +132,9 @@ export {
   keyPairInspector,
   readCertificate,
   servedChainFindings,
-} from './verify/inspect.js';
-export { type IgnoredFile, Inventory, type InventoryFile } from './verify/inventory.js';
-export { crlNumberOf, isNewerCrl } from './verify/newer-list.js';
+} from './verify/inspect.ts';
+export { type IgnoredFile, Inventory, type InventoryFile } from './verify/inventory.ts';
+export { crlNumberOf, isNewerCrl } from './verify/newer-list.ts';
 export {
   acceptRecordedSignature,
   inspectCrl,
@@ -142,7 +142,7 @@ export {
   type ParsedCrl,
   parseRevocations,
   readRevocationList,
-} from './verify/revocation.js';
+} from './verify/revocation.ts';
 export {
   type Bundle,
   type BundlePaths,
@@ -152,8 +152,8 @@ export {
   readCertificates,
   toTrustAnchorPem,
   trustAnchorsOf,
-} from './x509/bundle.js';
-export type { Certificate } from './x509/certificate.js';
+} from './x509/bundle.ts';
+export type { Certificate } from './x509/certificate.ts';
 export {
   type AuthorityChain,
   certificateKeyType,
@@ -170,10 +170,10 @@ export {
   pemOf,
   publicKeyOf,
   rootOf,
-} from './x509/certificate.js';
-export { isPkcs12 } from './x509/contents.js';
-export { type CertificateRequest, maxCsrBytes, parseCertificateRequest, subjectValues } from './x509/csr.js';
-export { certificateFieldsOf } from './x509/fields.js';
+} from './x509/certificate.ts';
+export { isPkcs12 } from './x509/contents.ts';
+export { type CertificateRequest, maxCsrBytes, parseCertificateRequest, subjectValues } from './x509/csr.ts';
+export { certificateFieldsOf } from './x509/fields.ts';
 export {
   classicalKeyTypes,
   defaultKeyType,
@@ -190,7 +190,7 @@ export {
   mlDsaRequirement,
   shortFingerprint,
   supportsMlDsa,
-} from './x509/keys.js';
+} from './x509/keys.ts';
 export {
   looksLikeHost,
   parseSubtree,
@@ -198,8 +198,8 @@ export {
   permittedSubtreeIds,
   type Subtree,
   subtreeId,
-} from './x509/name-constraints.js';
-export { checkName, type NameKind, type SubjectName } from './x509/names.js';
+} from './x509/name-constraints.ts';
+export { checkName, type NameKind, type SubjectName } from './x509/names.ts';
 export {
   type CustomProfile,
   type ExtendedUsage,
@@ -216,5 +216,5 @@ export {
   profileProblems,
   profiles,
   resolveProfile,
-} from './x509/profiles.js';
-export { type RevocationReason, revocationReasons } from './x509/revocation-reasons.js';
+} from './x509/profiles.ts';
+export { type RevocationReason, revocationReasons } from './x509/revocation-reasons.ts';

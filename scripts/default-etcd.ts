@@ -1,10 +1,10 @@
-// `node dist/scripts/default-etcd.js FOLDER`: downloads the etcd that new clusters get, and puts its programs there.
+// `node scripts/default-etcd.ts FOLDER`: downloads the etcd that new clusters get, and puts its programs there.
 
 import assert from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { defaultEtcdVersion } from '../wizard/members/engine/etcd-versions.js';
-import { readEtcd } from '../wizard/members/packaging/etcd.js';
+import { defaultEtcdVersion } from '../wizard/members/engine/etcd-versions.ts';
+import { readEtcd } from '../wizard/members/packaging/etcd.ts';
 
 const [, , folder] = process.argv;
 assert(folder !== undefined, 'name a folder');

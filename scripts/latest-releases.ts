@@ -1,10 +1,10 @@
-// `node dist/scripts/latest-releases.js`: fails unless the versions of etcd and Node.js that Quorate installs and
+// `node scripts/latest-releases.ts`: fails unless the versions of etcd and Node.js that Quorate installs and
 // recommends are the latest of their release lines.
 
 import { execFileSync } from 'node:child_process';
 import maxSatisfying from 'semver/ranges/max-satisfying.js';
-import { latestEtcdReleases } from '../wizard/members/engine/etcd-versions.js';
-import { defaultNodeVersion } from '../wizard/members/packaging/node-versions.js';
+import { latestEtcdReleases } from '../wizard/members/engine/etcd-versions.ts';
+import { defaultNodeVersion } from '../wizard/members/packaging/node-versions.ts';
 
 const projects = [
   {

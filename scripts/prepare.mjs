@@ -1,5 +1,6 @@
 // `npm run prepare`: npm runs it after an installation in a clone, before it packs, and before `npx quorate` in a
-// clone. Builds what is missing or older than its source.
+// clone. Builds what is missing or older than its source. It is JavaScript, so that an old Node.js can say that it is
+// too old.
 import { execFileSync } from 'node:child_process';
 import {
   cpSync,
@@ -15,7 +16,6 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sourceFolders as folders } from './folders.mjs';
 
 const bin = 'dist/bundle/main.js';
 const types = 'dist/wizard/index.d.ts';
@@ -80,6 +80,7 @@ function refuseOldNode() {
 }
 
 refuseOldNode();
+const { sourceFolders: folders } = await import('./folders.ts');
 // Someone who types `npx quorate` wants to run it, not to build it.
 const isBuilt = (command === 'exec' && existsSync(bin)) || isUpToDate(bin);
 // The package also has the types of what it exports.

@@ -8,10 +8,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type Browser, chromium } from 'playwright-core';
-import { bootServers } from '../test/servers/boot.js';
-import { giveKey, installQuorate, openShell, slowMs } from '../test/servers/workstation.js';
-import { choose } from '../test/support/tmux.js';
-import { mainScriptPath } from '../wizard/version.js';
+import { bootServers } from '../test/servers/boot.ts';
+import { giveKey, installQuorate, openShell, slowMs } from '../test/servers/workstation.ts';
+import { choose } from '../test/support/tmux.ts';
+import { mainScriptPath } from '../wizard/version.ts';
 
 const images = resolve('docs/images');
 const folder = mkdtempSync(join(tmpdir(), 'quorate-'));

@@ -9,7 +9,7 @@ import {
   npmComponent,
   type PackageManifest,
   sbomName,
-} from '../wizard/members/packaging/sbom.js';
+} from '../wizard/members/packaging/sbom.ts';
 
 const readManifest = (folder: string): PackageManifest & { readonly author?: string | { readonly name: string } } =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));

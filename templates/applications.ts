@@ -1,7 +1,7 @@
 // The settings with which applications connect to a cluster.
 
 import { Document, isScalar, visit } from 'yaml';
-import { markdownCode, quoteShell, quoteShellIfNeeded } from './quoting.js';
+import { markdownCode, quoteShell, quoteShellIfNeeded } from './quoting.ts';
 
 export interface ApplicationConnection {
   /** `https://HOST:PORT` */

@@ -11,9 +11,6 @@ export type TemplateFile =
   | `host/${string}.sh`
   | `browser/${string}.js`;
 
-/**
- * Reads a static file. The build copies these files next to the bundle, and the relative path works from both
- * dist/templates/ and dist/bundle/.
- */
+/** Reads a static file. The build copies these files next to the bundle. */
 export const templateFile = (path: TemplateFile): string =>
-  readFileSync(new URL(`../bundle/${path}`, import.meta.url), 'utf8');
+  readFileSync(new URL(`dist/bundle/${path}`, import.meta.resolve('quorate/package.json')), 'utf8');

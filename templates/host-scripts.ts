@@ -1,4 +1,4 @@
-import { templateFile } from './files.js';
+import { templateFile } from './files.ts';
 
 /** The run modes for which a host script installs members. */
 export type HostRunMode = 'systemd' | 'static-pod';

@@ -9,13 +9,13 @@ export {
   patroniSettings,
   traefikSettings,
   withSettingsPassword,
-} from './applications.js';
-export { type CertificateUnits, certificateUnits } from './certificate-units.js';
-export { templateFile } from './files.js';
-export { type HostRunMode, type HostScript, hostScript } from './host-scripts.js';
-export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.js';
-export { installerText } from './installer.js';
-export { type Kit, kitReadme } from './kit.js';
+} from './applications.ts';
+export { type CertificateUnits, certificateUnits } from './certificate-units.ts';
+export { templateFile } from './files.ts';
+export { type HostRunMode, type HostScript, hostScript } from './host-scripts.ts';
+export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.ts';
+export { installerText } from './installer.ts';
+export { type Kit, kitReadme } from './kit.ts';
 export {
   etcdctlSources,
   type KitShell,
@@ -30,7 +30,7 @@ export {
   reloadExample,
   renewKitLine,
   standaloneEtcdctlLine,
-} from './kit-lines.js';
+} from './kit-lines.ts';
 export {
   type ExternalEtcd,
   isNamespaceName,
@@ -44,18 +44,18 @@ export {
   type TlsSecret,
   tlsSecret,
   unescapePodValue,
-} from './kubernetes.js';
-export { type MemberUnit, memberUnit } from './member-unit.js';
-export { renderDashboard } from './monitoring/dashboard.js';
+} from './kubernetes.ts';
+export { type MemberUnit, memberUnit } from './member-unit.ts';
+export { renderDashboard } from './monitoring/dashboard.ts';
 export {
   alertRules,
   type MonitoredCluster,
   monitoringFileHeader,
   monitoringFiles,
   prometheusConfiguration,
-} from './monitoring/prometheus.js';
-export type { PodFields } from './pod-fields.js';
-export { portalUnit } from './portal-unit.js';
+} from './monitoring/prometheus.ts';
+export type { PodFields } from './pod-fields.ts';
+export { portalUnit } from './portal-unit.ts';
 export {
   environmentFile,
   markdownCode,
@@ -66,9 +66,9 @@ export {
   TemplateError,
   type TemplateErrorCode,
   type Variables,
-} from './quoting.js';
-export { completionScripts, completionSubcommand, shells } from './shell-completion.js';
-export { statefulSetManifests, statefulSetSecret } from './statefulset.js';
-export { type Directives, directiveValues, isSingleUnitLine, type UnitDirectives } from './unit-directives.js';
-export type { ServiceAccount } from './unit-parts.js';
-export { accessJobUnits, hostUpkeepUnits, type UpkeepUnits, upkeepUnits } from './upkeep-units.js';
+} from './quoting.ts';
+export { completionScripts, completionSubcommand, shells } from './shell-completion.ts';
+export { statefulSetManifests, statefulSetSecret } from './statefulset.ts';
+export { type Directives, directiveValues, isSingleUnitLine, type UnitDirectives } from './unit-directives.ts';
+export type { ServiceAccount } from './unit-parts.ts';
+export { accessJobUnits, hostUpkeepUnits, type UpkeepUnits, upkeepUnits } from './upkeep-units.ts';

@@ -1,7 +1,7 @@
 // Generates the README for users who install the members' files themselves, instead of letting `quorate deploy` log in
 // over SSH.
 
-import { markdownCode } from './quoting.js';
+import { markdownCode } from './quoting.ts';
 
 /** A row of the README's table of installed files. */
 export interface InstalledFile {

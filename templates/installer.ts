@@ -1,7 +1,7 @@
 // The text of an installer: its shell code, a summary for its reviewer, and the member's files that are not secret.
 
-import { type HostRunMode, hostScript } from './host-scripts.js';
-import { TemplateError } from './quoting.js';
+import { type HostRunMode, hostScript } from './host-scripts.ts';
+import { TemplateError } from './quoting.ts';
 
 export interface InstallerText {
   readonly cluster: string;

@@ -1,7 +1,7 @@
 // The shell commands with which a user loads, tests and renews a client kit. The `sh` forms also work in bash, zsh and
 // fish.
 
-import { quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.js';
+import { quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.ts';
 
 export type KitShell = 'sh' | 'powershell';
 

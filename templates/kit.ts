@@ -9,8 +9,8 @@ import {
   powerShellSettings,
   reloadExample,
   renewKitLine,
-} from './kit-lines.js';
-import { escapeMarkdown, markdownCode, quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.js';
+} from './kit-lines.ts';
+import { escapeMarkdown, markdownCode, quotePowerShell, quoteShell, quoteShellIfNeeded } from './quoting.ts';
 
 /** The content of a client kit. */
 export interface Kit extends KitSettings {

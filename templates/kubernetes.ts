@@ -1,6 +1,6 @@
 import { Scalar, stringify, YAMLMap } from 'yaml';
-import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.js';
-import { TemplateError, type Variables } from './quoting.js';
+import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.ts';
+import { TemplateError, type Variables } from './quoting.ts';
 
 /** A member as a static pod, which the kubelet starts from a file, without the API server. */
 export interface StaticPod {

@@ -1,8 +1,8 @@
 import { posix } from 'node:path';
-import { escapeUnitValue, quoteExecArgument, quoteShellIfNeeded } from './quoting.js';
-import { linesAfterStart, linesBeforeStart, type StartChecks } from './unit-checks.js';
-import { directiveValues, type UnitDirectives, withDirectives } from './unit-directives.js';
-import { accountOrdering, header, type ServiceAccount, systemdSandboxDirectives } from './unit-parts.js';
+import { escapeUnitValue, quoteExecArgument, quoteShellIfNeeded } from './quoting.ts';
+import { linesAfterStart, linesBeforeStart, type StartChecks } from './unit-checks.ts';
+import { directiveValues, type UnitDirectives, withDirectives } from './unit-directives.ts';
+import { accountOrdering, header, type ServiceAccount, systemdSandboxDirectives } from './unit-parts.ts';
 
 /** The options for a member's systemd unit, including what differs between etcd and the included store. */
 export interface MemberUnit {

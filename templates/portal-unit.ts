@@ -1,5 +1,5 @@
-import { escapeUnitValue, quoteExecArgument } from './quoting.js';
-import { header, systemdSandboxDirectives } from './unit-parts.js';
+import { escapeUnitValue, quoteExecArgument } from './quoting.ts';
+import { header, systemdSandboxDirectives } from './unit-parts.ts';
 
 interface PortalUnit {
   /** The name of the unit and of its folder in /var/lib. */

@@ -1,8 +1,8 @@
 // The manifests of a cluster that runs as a StatefulSet.
 
-import { containerVariables, doubleQuotedScalar, yamlDocuments } from './kubernetes.js';
-import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.js';
-import type { Variables } from './quoting.js';
+import { containerVariables, doubleQuotedScalar, yamlDocuments } from './kubernetes.ts';
+import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.ts';
+import type { Variables } from './quoting.ts';
 
 export interface StatefulSet {
   /** The name of the StatefulSet, its Service and all other objects. */

@@ -1,6 +1,6 @@
 // Generates the lines of a member's systemd unit that call host/start-checks.sh.
 
-import { quoteExecArgument } from './quoting.js';
+import { quoteExecArgument } from './quoting.ts';
 
 export interface StartChecks {
   /** The path of start-checks.sh on the host. */

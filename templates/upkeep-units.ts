@@ -1,5 +1,5 @@
-import { escapeUnitValue, quoteExecArgument } from './quoting.js';
-import { header } from './unit-parts.js';
+import { escapeUnitValue, quoteExecArgument } from './quoting.ts';
+import { header } from './unit-parts.ts';
 
 /** A command that a systemd timer runs on the machine with the CA. */
 export interface UpkeepUnits {

@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { temporaryFolder } from './support/folders.js';
-import { checkAndStopAtEnd } from './support/local-cluster.js';
-import { main, quorate } from './support/quorate.js';
-import { until } from './support/wait.js';
+import { temporaryFolder } from './support/folders.ts';
+import { checkAndStopAtEnd } from './support/local-cluster.ts';
+import { main, quorate } from './support/quorate.ts';
+import { until } from './support/wait.ts';
 
 /** The prompts read keys from a pipe as they do from a terminal. test/wizard/ui/interview/ uses real terminals. */
 const asTerminal = 'data:text/javascript,for(const s of[process.stdin,process.stdout,process.stderr])s.isTTY=true';

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import inc from 'semver/functions/inc.js';
-import { defaultEtcdVersion, latestEtcdReleases } from '../wizard/members/engine/etcd-versions.js';
-import { defaultNodeVersion } from '../wizard/members/packaging/node-versions.js';
-import { temporaryFolder } from './support/folders.js';
+import { defaultEtcdVersion, latestEtcdReleases } from '../wizard/members/engine/etcd-versions.ts';
+import { defaultNodeVersion } from '../wizard/members/packaging/node-versions.ts';
+import { temporaryFolder } from './support/folders.ts';
 
-const script = fileURLToPath(new URL('../scripts/latest-releases.js', import.meta.url));
+const script = fileURLToPath(new URL('../scripts/latest-releases.ts', import.meta.url));
 const etcd = Object.values(latestEtcdReleases);
 const node = [defaultNodeVersion];
 const nextEtcd = inc(defaultEtcdVersion, 'patch');

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { manualPath } from '../wizard/version.js';
-import { findDeadLinks } from './support/markdown.js';
+import { manualPath } from '../wizard/version.ts';
+import { findDeadLinks } from './support/markdown.ts';
 
-const top = fileURLToPath(new URL('../../', import.meta.url));
+const top = fileURLToPath(new URL('../', import.meta.url));
 const folders = ['docs', 'bench', 'cluster', 'pki', 'templates', 'test', 'wizard'];
 
 function pages(): readonly string[] {

@@ -1,12 +1,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import test from 'ava';
-import { guardOption } from './support/network-guard.js';
-import { execute } from './support/programs.js';
+import { guardUrl } from './support/network-guard.ts';
+import { execute } from './support/programs.ts';
 
 /** Runs a module under the guard, and returns what it prints. */
 async function guarded(script: string): Promise<string> {
-  const env = { ...process.env, NODE_OPTIONS: guardOption };
+  const env = { ...process.env, NODE_OPTIONS: `--import=${await guardUrl()}` };
   const { stdout } = await execute(process.execPath, ['--input-type=module', '--eval', script], { env });
   return stdout.trim();
 }

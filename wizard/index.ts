@@ -42,10 +42,10 @@ export {
   type TlsSecret,
   type Variables,
 } from '#templates';
-export { createAuthority, openAuthority } from './library/authority.js';
-export { connect, deleteOperation, rangeOperation } from './library/client.js';
-export { openCluster } from './library/open.js';
-export { certificateUnits, memberUnit, staticPod, tlsSecret } from './library/templates.js';
-export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.js';
-export type { Change } from './operations/edits/change.js';
-export { WizardError } from './util/errors/errors.js';
+export { createAuthority, openAuthority } from './library/authority.ts';
+export { connect, deleteOperation, rangeOperation } from './library/client.ts';
+export { openCluster } from './library/open.ts';
+export { certificateUnits, memberUnit, staticPod, tlsSecret } from './library/templates.ts';
+export type { ClientKit, Cluster, ClusterStatus, OpenClusterOptions } from './library/types.ts';
+export type { Change } from './operations/edits/change.ts';
+export { WizardError } from './util/errors/errors.ts';

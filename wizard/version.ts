@@ -1,25 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
+/** A file of this installation, whether the source or the bundle is running. */
+const packagePath = (path: string): string => fileURLToPath(new URL(path, import.meta.resolve('quorate/package.json')));
+
 /** The package's version, as npm knows it. */
 export function version(): string {
-  const manifest: { version: string } = JSON.parse(
-    readFileSync(new URL('../../package.json', import.meta.url), 'utf8'),
-  );
+  const manifest: { version: string } = JSON.parse(readFileSync(packagePath('package.json'), 'utf8'));
   return manifest.version;
 }
 
-/**
- * Quorate's entry script, used to run members. The path holds for this file in dist/wizard/ and for the bundle in
- * dist/bundle/.
- */
-export const mainScriptPath = fileURLToPath(new URL('../bundle/main.js', import.meta.url));
+/** Quorate's entry script, used to run members. */
+export const mainScriptPath = packagePath('dist/bundle/main.js');
 
 /**
  * A page of the manual in this installation, for hints.
  * @param page - relative to docs/, without `.md`
  */
-export const manualPath = (page: string): string => fileURLToPath(new URL(`../../docs/${page}.md`, import.meta.url));
+export const manualPath = (page: string): string => packagePath(`docs/${page}.md`);
 
 /** The container image of a version, in manifests of static pods. */
 export const imageName = (of: string, repository = 'quorate'): string => `localhost/${repository}:${of}`;

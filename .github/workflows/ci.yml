@@ -120,7 +120,7 @@ jobs:
           node-version: 26
           cache: npm
       - run: npm ci
-      - run: node dist/scripts/default-etcd.js "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"
+      - run: node scripts/default-etcd.ts "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"
       - run: >-
           npm test -- test/lifecycle/written.integration.test.ts
           test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts

@@ -24,7 +24,7 @@ jobs:
         with:
           node-version: 26
       - run: npm ci
-      - run: node dist/scripts/latest-releases.js
+      - run: node scripts/latest-releases.ts
 
   # Each architecture is built on its own kind of machine: an image gets that machine's C libraries.
   build:

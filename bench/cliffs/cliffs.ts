@@ -4,16 +4,16 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { connectAll } from '../client.js';
-import type { Cluster } from '../clusters.js';
-import { median } from '../figures.js';
-import { type Probed, withMembers } from '../probes.js';
-import { anonymousMegabytes, cpuSeconds, say } from '../processes.js';
-import type { Round, Section } from '../section.js';
-import { type Operation, operations, type Site } from './operations.js';
-import { populate } from './populate.js';
-import { type Case, cliffTable } from './report.js';
-import { baseShape, type Dimension, factors, type Shape, scaledShape } from './shape.js';
+import { connectAll } from '../client.ts';
+import type { Cluster } from '../clusters.ts';
+import { median } from '../figures.ts';
+import { type Probed, withMembers } from '../probes.ts';
+import { anonymousMegabytes, cpuSeconds, say } from '../processes.ts';
+import type { Round, Section } from '../section.ts';
+import { type Operation, operations, type Site } from './operations.ts';
+import { populate } from './populate.ts';
+import { type Case, cliffTable } from './report.ts';
+import { baseShape, type Dimension, factors, type Shape, scaledShape } from './shape.ts';
 
 /** V8 compiles the code for an operation while a member serves its first requests; etcd only fills its caches. */
 const warmUpMs = { included: 2000, etcd: 200 };
@@ -71,7 +71,7 @@ async function measureShape(cluster: Cluster, shape: Shape): Promise<Readonly<Re
   const [root] = await connectAll(cluster.access, 1);
   if (root === undefined) throw new Error('there is no connection');
   const site = { shape, access, root, sessions: await connectAll(access, shape.connections) };
-  const prober = new Worker(new URL('probe-worker.js', import.meta.url), { workerData: access });
+  const prober = new Worker(new URL('probe-worker.ts', import.meta.url), { workerData: access });
   const rounds: Record<string, Round> = {};
   try {
     await once(prober, 'message');

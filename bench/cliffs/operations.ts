@@ -2,10 +2,10 @@
 
 import type { ClientHttp2Session } from 'node:http2';
 import { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { type Access, ask, call, connectAll, converse, requestOf } from '../client.js';
-import { put, range } from '../requests.js';
-import { deleteFolder, keyOf, rangeOf, watchRequest } from './populate.js';
-import type { Shape } from './shape.js';
+import { type Access, ask, call, connectAll, converse, requestOf } from '../client.ts';
+import { put, range } from '../requests.ts';
+import { deleteFolder, keyOf, rangeOf, watchRequest } from './populate.ts';
+import type { Shape } from './shape.ts';
 
 export interface Site {
   readonly shape: Shape;

@@ -3,9 +3,9 @@
 import type { ClientHttp2Session } from 'node:http2';
 import pLimit from 'p-limit';
 import { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { call, converse, type Request, requestOf } from '../client.js';
-import { put } from '../requests.js';
-import type { Shape } from './shape.js';
+import { call, converse, type Request, requestOf } from '../client.ts';
+import { put } from '../requests.ts';
+import type { Shape } from './shape.ts';
 
 const keysPerTxn = 100;
 const concurrency = 50;

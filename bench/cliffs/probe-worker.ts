@@ -2,8 +2,8 @@
 
 import { on } from 'node:events';
 import { parentPort, workerData } from 'node:worker_threads';
-import { connectAll } from '../client.js';
-import { probe, putOf } from '../probes.js';
+import { connectAll } from '../client.ts';
+import { probe, putOf } from '../probes.ts';
 
 const intervalMs = 50;
 

@@ -1,5 +1,5 @@
-import { median, shown, table } from '../figures.js';
-import type { Round } from '../section.js';
+import { median, shown, table } from '../figures.ts';
+import type { Round } from '../section.ts';
 
 /** One operation in one shape. An engine that failed has no figures. */
 export interface Case {

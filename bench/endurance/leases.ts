@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { int64ToNumber } from '../../cluster/wire/fields.js';
+import { int64ToNumber } from '../../cluster/wire/fields.ts';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods, leaseMethods } from '../../cluster/wire/services.js';
-import { callOptions, type Run } from './run.js';
+import { kvMethods, leaseMethods } from '../../cluster/wire/services.ts';
+import { callOptions, type Run } from './run.ts';
 
 const ttlMs = 5000;
 const stepMs = 1500;

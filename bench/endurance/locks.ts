@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods, leaseMethods, lockMethods } from '../../cluster/wire/services.js';
-import { callOptions, type Run } from './run.js';
+import { kvMethods, leaseMethods, lockMethods } from '../../cluster/wire/services.ts';
+import { callOptions, type Run } from './run.ts';
 
 const { CompareResult, CompareTarget } = etcdserverpb.Compare;
 const name = Buffer.from('/lock');

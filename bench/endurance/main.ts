@@ -1,4 +1,4 @@
-// `node dist/bench/endurance/main.js --minutes 120`: runs a light mixed load on three members of the included store,
+// `node bench/endurance/main.ts --minutes 120`: runs a light mixed load on three members of the included store,
 // with compactions and restarts, and checks the results. Calls also go to members that are down, so failures are
 // expected. After a violation, it exits with 1 and keeps the cluster's folder.
 
@@ -6,15 +6,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { begin, down } from '../clusters.js';
-import { say } from '../processes.js';
-import { awaitExpiry, renewAndRevoke } from './leases.js';
-import { incrementUnderLock } from './locks.js';
-import { compareHashes, currentRevision, maintain } from './maintenance.js';
-import { reportIntervals } from './report.js';
-import { callOptions, Run } from './run.js';
-import { Watcher } from './watches.js';
-import { Writes } from './writes.js';
+import { begin, down } from '../clusters.ts';
+import { say } from '../processes.ts';
+import { awaitExpiry, renewAndRevoke } from './leases.ts';
+import { incrementUnderLock } from './locks.ts';
+import { compareHashes, currentRevision, maintain } from './maintenance.ts';
+import { reportIntervals } from './report.ts';
+import { callOptions, Run } from './run.ts';
+import { Watcher } from './watches.ts';
+import { Writes } from './writes.ts';
 
 const { values: options } = parseArgs({
   options: {

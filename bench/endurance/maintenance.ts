@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Revision, revision } from '../../cluster/numbers.js';
-import { bigIntToLong } from '../../cluster/wire/fields.js';
-import { kvMethods, maintenanceMethods } from '../../cluster/wire/services.js';
-import { up } from '../clusters.js';
-import { say } from '../processes.js';
-import { callOptions, type Run } from './run.js';
-import type { Watcher } from './watches.js';
+import { type Revision, revision } from '../../cluster/numbers.ts';
+import { bigIntToLong } from '../../cluster/wire/fields.ts';
+import { kvMethods, maintenanceMethods } from '../../cluster/wire/services.ts';
+import { up } from '../clusters.ts';
+import { say } from '../processes.ts';
+import { callOptions, type Run } from './run.ts';
+import type { Watcher } from './watches.ts';
 
 const retainedRevisions = 1000;
 const downtimeMs = 3000;

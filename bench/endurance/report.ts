@@ -1,8 +1,8 @@
 import { readdirSync } from 'node:fs';
-import { fileMegabytes } from '../clusters.js';
-import { percentile, shown } from '../figures.js';
-import { anonymousMegabytes, cpuSeconds, memoryMegabytes } from '../processes.js';
-import type { Run } from './run.js';
+import { fileMegabytes } from '../clusters.ts';
+import { percentile, shown } from '../figures.ts';
+import { anonymousMegabytes, cpuSeconds, memoryMegabytes } from '../processes.ts';
+import type { Run } from './run.ts';
 
 const columnWidth = 10;
 

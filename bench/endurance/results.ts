@@ -1,5 +1,5 @@
-import { table } from '../figures.js';
-import { say } from '../processes.js';
+import { table } from '../figures.ts';
+import { say } from '../processes.ts';
 
 export interface Interval {
   /** In ms, by the name of the step. */

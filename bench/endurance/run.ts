@@ -2,14 +2,14 @@ import { randomInt } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { Channel, type ClientTls } from '../../cluster/client/channel.js';
-import { connect, type EtcdClient } from '../../cluster/client/client.js';
-import { parseEndpoint } from '../../cluster/client/endpoint.js';
-import { ClusterError } from '../../cluster/errors.js';
-import type { Method } from '../../cluster/wire/method.js';
-import type { Cluster } from '../clusters.js';
-import { say } from '../processes.js';
-import { Results } from './results.js';
+import { Channel, type ClientTls } from '../../cluster/client/channel.ts';
+import { connect, type EtcdClient } from '../../cluster/client/client.ts';
+import { parseEndpoint } from '../../cluster/client/endpoint.ts';
+import { ClusterError } from '../../cluster/errors.ts';
+import type { Method } from '../../cluster/wire/method.ts';
+import type { Cluster } from '../clusters.ts';
+import { say } from '../processes.ts';
+import { Results } from './results.ts';
 
 export const callOptions = { timeoutMs: 10_000 };
 

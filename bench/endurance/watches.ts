@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { type Revision, revision } from '../../cluster/numbers.js';
-import { keysWithPrefix, type WatchEvent } from '../../cluster/operations/kv.js';
-import { callOptions, type Run } from './run.js';
+import { type Revision, revision } from '../../cluster/numbers.ts';
+import { keysWithPrefix, type WatchEvent } from '../../cluster/operations/kv.ts';
+import { callOptions, type Run } from './run.ts';
 
 /** A watch is reopened after this many revisions, so that it returns to its member after a restart. */
 const revisionsPerWatch = 500;

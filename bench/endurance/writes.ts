@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Channel } from '../../cluster/client/channel.js';
-import { kvMethods } from '../../cluster/wire/services.js';
-import { callOptions, type Run } from './run.js';
+import type { Channel } from '../../cluster/client/channel.ts';
+import { kvMethods } from '../../cluster/wire/services.ts';
+import { callOptions, type Run } from './run.ts';
 
 const keyCount = 1000;
 const valueBytes = 256;

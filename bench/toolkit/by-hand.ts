@@ -2,9 +2,9 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { project } from '../clusters.js';
-import { type Cost, costOfRun, medianCost } from './cost.js';
-import { etcdctlOptions, initialize, type Population, runCommand } from './population.js';
+import { project } from '../clusters.ts';
+import { type Cost, costOfRun, medianCost } from './cost.ts';
+import { etcdctlOptions, initialize, type Population, runCommand } from './population.ts';
 
 /** The cost of a job with Quorate, and that of its alternative. */
 export type Comparison = readonly [job: string, own: Cost, other: Cost];

@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { median } from '../figures.js';
+import { median } from '../figures.ts';
 
 export interface Cost {
   readonly seconds: number;

@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { cpuSeconds, memoryMegabytes, run, say, secondsOf } from '../processes.js';
-import { type Cost, type Costs, costOfRun, medianCost } from './cost.js';
-import { addPast, basePort, etcdctlOptions, initialize, type Population, runCommand } from './population.js';
+import { cpuSeconds, memoryMegabytes, run, say, secondsOf } from '../processes.ts';
+import { type Cost, type Costs, costOfRun, medianCost } from './cost.ts';
+import { addPast, basePort, etcdctlOptions, initialize, type Population, runCommand } from './population.ts';
 
 /** In the order in which they run. Each round has its own NAME. */
 const commands: Readonly<Record<string, string>> = {
@@ -54,7 +54,7 @@ async function requireCompleteStatus(population: Population): Promise<void> {
 }
 
 async function measureLibrary({ program, dir }: Population, rounds: number): Promise<Costs> {
-  const caller = fileURLToPath(new URL('library-call.js', import.meta.url));
+  const caller = fileURLToPath(new URL('library-call.ts', import.meta.url));
   const start = [process.execPath, caller, join(dirname(program), 'index.js'), dir];
   const costs: Record<string, Cost> = {};
   for (const [method, values] of Object.entries(libraryCalls))

@@ -5,11 +5,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { dayMs, openAuthority, renewRevocationList } from '#pki';
-import { newSerial } from '../../pki/ledger/serials.js';
-import type { NewAccessEvent } from '../../wizard/access/history/events.js';
-import { openHistoryFile } from '../../wizard/access/history/file.js';
-import type { EngineName } from '../clusters.js';
-import { type Cost, costOfRun } from './cost.js';
+import { newSerial } from '../../pki/ledger/serials.ts';
+import type { NewAccessEvent } from '../../wizard/access/history/events.ts';
+import { openHistoryFile } from '../../wizard/access/history/file.ts';
+import type { EngineName } from '../clusters.ts';
+import { type Cost, costOfRun } from './cost.ts';
 
 export interface Population {
   /** The dist/bundle/main.js of the build that is measured. */

@@ -1,14 +1,14 @@
 // What the everyday features cost as the number of users grows, beside the last release and beside work by hand.
 
 import { join } from 'node:path';
-import { lastRelease, releasedMain } from '../../test/support/released.js';
-import { type EngineName, quorate } from '../clusters.js';
-import { shown, table } from '../figures.js';
-import type { Section } from '../section.js';
-import { type Comparison, compareWithHand } from './by-hand.js';
-import { type Cost, type Costs, costOfRun, medianCost } from './cost.js';
-import { measureFeatures } from './features.js';
-import type { Population } from './population.js';
+import { lastRelease, releasedMain } from '../../test/support/released.ts';
+import { type EngineName, quorate } from '../clusters.ts';
+import { shown, table } from '../figures.ts';
+import type { Section } from '../section.ts';
+import { type Comparison, compareWithHand } from './by-hand.ts';
+import { type Cost, type Costs, costOfRun, medianCost } from './cost.ts';
+import { measureFeatures } from './features.ts';
+import type { Population } from './population.ts';
 
 export interface ToolkitOptions extends Pick<Population, 'rolesEach'> {
   readonly folder: string;

@@ -1,9 +1,9 @@
-import { ClusterError } from '../errors.js';
-import { formatHexId } from '../numbers.js';
-import type { Action, Alarm, AlarmKind, MaintenanceOperation } from '../operations/action.js';
-import type { Operation } from '../operations/kv.js';
-import type { Table, TableSource } from '../tables.js';
-import { bigIntToLong, toMemberId } from '../wire/fields.js';
+import { ClusterError } from '../errors.ts';
+import { formatHexId } from '../numbers.ts';
+import type { Action, Alarm, AlarmKind, MaintenanceOperation } from '../operations/action.ts';
+import type { Operation } from '../operations/kv.ts';
+import type { Table, TableSource } from '../tables.ts';
+import { bigIntToLong, toMemberId } from '../wire/fields.ts';
 import { etcdserverpb } from '../wire/generated/messages.js';
 
 const { AlarmType } = etcdserverpb;

@@ -1,7 +1,7 @@
-import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, toGrpcStatus } from '../errors.js';
-import { describeKey } from '../operations/describe.js';
-import type { ClientCertificate, ServerCall } from './context.js';
-import type { DeniedRequests } from './denied.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, toGrpcStatus } from '../errors.ts';
+import { describeKey } from '../operations/describe.ts';
+import type { ClientCertificate, ServerCall } from './context.ts';
+import type { DeniedRequests } from './denied.ts';
 
 /** The fields of a call that go into audit records. */
 type AuditedCall = Pick<ServerCall, 'path' | 'remote' | 'token' | 'user' | 'certificate' | 'viaGateway'>;

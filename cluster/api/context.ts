@@ -1,13 +1,13 @@
 import { TLSSocket } from 'node:tls';
-import type { Requester } from '../consensus.js';
-import { DeadlineTimer } from '../deadline.js';
-import { ClusterError, grpcCodes } from '../errors.js';
-import { lastCommonName } from '../tls/certificate-rules.js';
-import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.js';
-import type { RangeBudget } from './flow/range-budget.js';
-import { SendWindow } from './flow/send-window.js';
-import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.js';
-import { parseGrpcTimeoutMs, type Status } from './grpc-headers.js';
+import type { Requester } from '../consensus.ts';
+import { DeadlineTimer } from '../deadline.ts';
+import { ClusterError, grpcCodes } from '../errors.ts';
+import { lastCommonName } from '../tls/certificate-rules.ts';
+import type { EncodedChunks, RequestOf, ResponseOf } from '../wire/method.ts';
+import type { RangeBudget } from './flow/range-budget.ts';
+import { SendWindow } from './flow/send-window.ts';
+import { minTrackedResponseBytes, type UnreadResponses } from './flow/unread-responses.ts';
+import { parseGrpcTimeoutMs, type Status } from './grpc-headers.ts';
 
 /**
  * A call as its handler sees it, apart from the request. The transports implement it and compute each part on demand.

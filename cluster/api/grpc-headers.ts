@@ -1,6 +1,6 @@
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
-import { ClusterError, grpcCodes } from '../errors.js';
-import { percentEncode } from '../peers/handshake.js';
+import { ClusterError, grpcCodes } from '../errors.ts';
+import { percentEncode } from '../peers/handshake.ts';
 
 // The server side of gRPC over HTTP/2: https://github.com/grpc/grpc/blob/master/doc/PROTOCOL-HTTP2.md
 

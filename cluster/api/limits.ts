@@ -1,5 +1,5 @@
 import type { ServerOptions, Settings } from 'node:http2';
-import type { UnreadResponseLimits } from './flow/stalls.js';
+import type { UnreadResponseLimits } from './flow/stalls.ts';
 
 const kibibyte = 1024;
 const mebibyte = 1024 ** 2;

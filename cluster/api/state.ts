@@ -1,19 +1,19 @@
-import type { Alarms } from '../alarms/alarms.js';
-import type { PermissionChecker } from '../apply/permissions.js';
-import type { Auth } from '../auth/auth.js';
-import type { Authenticator } from '../auth/authenticator.js';
-import type { PasswordHasher } from '../auth/passwords.js';
-import type { Consensus } from '../consensus.js';
-import type { LeaseKeeper, Leases } from '../lease/index.js';
-import type { Maintenance } from '../maintenance/index.js';
-import type { DowngradeState } from '../members/downgrade.js';
-import type { Members } from '../members/members.js';
-import type { Metrics } from '../metrics.js';
-import type { MemberId } from '../numbers.js';
-import type { Kv } from '../store/index.js';
-import type { WatchHub } from '../watch/index.js';
-import type { AuditSink } from './audit.js';
-import type { DeniedRequests } from './denied.js';
+import type { Alarms } from '../alarms/alarms.ts';
+import type { PermissionChecker } from '../apply/permissions.ts';
+import type { Auth } from '../auth/auth.ts';
+import type { Authenticator } from '../auth/authenticator.ts';
+import type { PasswordHasher } from '../auth/passwords.ts';
+import type { Consensus } from '../consensus.ts';
+import type { LeaseKeeper, Leases } from '../lease/index.ts';
+import type { Maintenance } from '../maintenance/index.ts';
+import type { DowngradeState } from '../members/downgrade.ts';
+import type { Members } from '../members/members.ts';
+import type { Metrics } from '../metrics.ts';
+import type { MemberId } from '../numbers.ts';
+import type { Kv } from '../store/index.ts';
+import type { WatchHub } from '../watch/index.ts';
+import type { AuditSink } from './audit.ts';
+import type { DeniedRequests } from './denied.ts';
 
 /** This member's data file. Sizes are in bytes. */
 interface Storage {

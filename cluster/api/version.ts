@@ -1,4 +1,4 @@
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 /**
  * The version of etcd whose API is implemented. Clients check it: Kubernetes requests watch progress only from version

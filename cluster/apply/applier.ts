@@ -1,11 +1,11 @@
-import type { Alarms } from '../alarms/alarms.js';
-import type { Auth } from '../auth/auth.js';
-import { formatSimpleToken } from '../auth/tokens.js';
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import type { Leases } from '../lease/leases.js';
-import type { DowngradeState } from '../members/downgrade.js';
-import type { Members } from '../members/members.js';
-import type { Index, LeaseId, MemberId, Term } from '../numbers.js';
+import type { Alarms } from '../alarms/alarms.ts';
+import type { Auth } from '../auth/auth.ts';
+import { formatSimpleToken } from '../auth/tokens.ts';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import type { Leases } from '../lease/leases.ts';
+import type { DowngradeState } from '../members/downgrade.ts';
+import type { Members } from '../members/members.ts';
+import type { Index, LeaseId, MemberId, Term } from '../numbers.ts';
 import {
   type Action,
   type ActionOutcome,
@@ -13,13 +13,13 @@ import {
   type AuthOperation,
   isMemberChange,
   type LeaseAction,
-} from '../operations/action.js';
-import type { Entry, EntryKind } from '../raft/types.js';
-import type { Kv } from '../store/keys/kv.js';
-import type { Backend } from '../store/tables/backend.js';
-import { type Command, decodeCommand, type ProposalId } from './command.js';
-import { withoutOwnerSearches } from './owner-searches.js';
-import { PermissionChecker } from './permissions.js';
+} from '../operations/action.ts';
+import type { Entry, EntryKind } from '../raft/types.ts';
+import type { Kv } from '../store/keys/kv.ts';
+import type { Backend } from '../store/tables/backend.ts';
+import { type Command, decodeCommand, type ProposalId } from './command.ts';
+import { withoutOwnerSearches } from './owner-searches.ts';
+import { PermissionChecker } from './permissions.ts';
 
 /** The key-value store: a Kv, or an object that always refers to the current Kv, which a snapshot replaces. */
 type KeyValues = Pick<Kv, 'revision' | 'apply' | 'compact' | 'keysOf' | 'deleteKeysOf'>;

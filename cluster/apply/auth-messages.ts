@@ -1,5 +1,5 @@
-import type { AccessDeclaration, AuthOperation } from '../operations/action.js';
-import { permissionMessage, permissionOf } from '../wire/fields.js';
+import type { AccessDeclaration, AuthOperation } from '../operations/action.ts';
+import { permissionMessage, permissionOf } from '../wire/fields.ts';
 import { quorate } from '../wire/generated/messages.js';
 
 // Encodes changes of users and roles for log entries.

@@ -1,11 +1,11 @@
 // Encodes and decodes commands in log entries. This code runs for every write.
 
 import { AssertionError } from 'node:assert';
-import { alarmNumber, alarmOfNumber } from '../alarms/alarms.js';
-import { ClusterError, messageOf } from '../errors.js';
-import { authRevision, type Index, leaseId, type MemberId, revision, term } from '../numbers.js';
-import type { Action, Caller, LeaseAction, MaintenanceOperation, MemberChange } from '../operations/action.js';
-import { bigIntToLong, int64ToBigInt, int64ToNumber, toMemberId } from '../wire/fields.js';
+import { alarmNumber, alarmOfNumber } from '../alarms/alarms.ts';
+import { ClusterError, messageOf } from '../errors.ts';
+import { authRevision, type Index, leaseId, type MemberId, revision, term } from '../numbers.ts';
+import type { Action, Caller, LeaseAction, MaintenanceOperation, MemberChange } from '../operations/action.ts';
+import { bigIntToLong, int64ToBigInt, int64ToNumber, toMemberId } from '../wire/fields.ts';
 import { quorate } from '../wire/generated/messages.js';
 import {
   deleteRangeFromProto,
@@ -14,14 +14,14 @@ import {
   putToProto,
   txnFromProto,
   txnToProto,
-} from '../wire/requests.js';
-import { encodeWithSharedWriter } from '../wire/shared-writer.js';
+} from '../wire/requests.ts';
+import { encodeWithSharedWriter } from '../wire/shared-writer.ts';
 import {
   accessDeclarationFromProto,
   authChangeFromProto,
   authChangeMessage,
   bootstrapMessage,
-} from './auth-messages.js';
+} from './auth-messages.ts';
 
 /**
  * Identifies the caller waiting for the outcome. A proposer must never reuse a `sequence`, not even after a restart: an

@@ -1,4 +1,4 @@
-import type { Operation, Range, Txn } from '../operations/kv.js';
+import type { Operation, Range, Txn } from '../operations/kv.ts';
 
 const singleKey = new Uint8Array(0);
 

@@ -1,13 +1,13 @@
-import type { AuthRevision } from '../numbers.js';
-import type { AccessDeclaration, AuthOperation } from '../operations/action.js';
-import { containsInterval, type IntervalSet, intervalOf, union } from '../operations/intervals.js';
-import type { KeyRange } from '../operations/kv.js';
-import type { TableSource } from '../tables.js';
-import { applyAuthOperation, rootUserName } from './changes.js';
-import { applyAccessDeclaration } from './declaration.js';
-import { AuthStore, type Role, type User } from './directory.js';
-import type { EndDateIndex } from './end-date-index.js';
-import type { SimpleTokenStore } from './tokens.js';
+import type { AuthRevision } from '../numbers.ts';
+import type { AccessDeclaration, AuthOperation } from '../operations/action.ts';
+import { containsInterval, type IntervalSet, intervalOf, union } from '../operations/intervals.ts';
+import type { KeyRange } from '../operations/kv.ts';
+import type { TableSource } from '../tables.ts';
+import { applyAuthOperation, rootUserName } from './changes.ts';
+import { applyAccessDeclaration } from './declaration.ts';
+import { AuthStore, type Role, type User } from './directory.ts';
+import type { EndDateIndex } from './end-date-index.ts';
+import type { SimpleTokenStore } from './tokens.ts';
 
 interface Grants {
   readonly read: IntervalSet;

@@ -1,10 +1,10 @@
-import { ClusterError } from '../errors.js';
-import type { Index } from '../numbers.js';
-import type { Caller } from '../operations/action.js';
-import type { Auth } from './auth.js';
-import type { SignedTokenProvider } from './jwt-options.js';
-import type { PasswordHasher, PasswordRequest } from './passwords.js';
-import { type SimpleTokenStore, tokenIndex } from './tokens.js';
+import { ClusterError } from '../errors.ts';
+import type { Index } from '../numbers.ts';
+import type { Caller } from '../operations/action.ts';
+import type { Auth } from './auth.ts';
+import type { SignedTokenProvider } from './jwt-options.ts';
+import type { PasswordHasher, PasswordRequest } from './passwords.ts';
+import { type SimpleTokenStore, tokenIndex } from './tokens.ts';
 
 export interface Credentials {
   /** From the metadata key `token`, or `authorization` without its scheme. */

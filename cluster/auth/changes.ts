@@ -1,9 +1,9 @@
-import { ClusterError } from '../errors.js';
-import type { AuthOperation, Permission } from '../operations/action.js';
-import { intervalOf } from '../operations/intervals.js';
-import type { KeyRange } from '../operations/kv.js';
-import { maxTableKeyBytes } from '../tables.js';
-import { type AuthStore, compareUtf8, type Role, type User } from './directory.js';
+import { ClusterError } from '../errors.ts';
+import type { AuthOperation, Permission } from '../operations/action.ts';
+import { intervalOf } from '../operations/intervals.ts';
+import type { KeyRange } from '../operations/kv.ts';
+import { maxTableKeyBytes } from '../tables.ts';
+import { type AuthStore, compareUtf8, type Role, type User } from './directory.ts';
 
 type OperationOf<Kind extends AuthOperation['kind']> = Extract<AuthOperation, { kind: Kind }>;
 /**

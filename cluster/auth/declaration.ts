@@ -1,5 +1,5 @@
-import { ClusterError } from '../errors.js';
-import type { AccessDeclaration } from '../operations/action.js';
+import { ClusterError } from '../errors.ts';
+import type { AccessDeclaration } from '../operations/action.ts';
 import {
   checkNewRole,
   checkNewUser,
@@ -9,8 +9,8 @@ import {
   checkUserName,
   rootUserName,
   withPermission,
-} from './changes.js';
-import { type AuthStore, compareUtf8, type Role, type User } from './directory.js';
+} from './changes.ts';
+import { type AuthStore, compareUtf8, type Role, type User } from './directory.ts';
 
 /**
  * Checks a declaration without a cluster: names, ranges, roles of users, and that root exists if auth is to be enabled.

@@ -6,13 +6,13 @@
 // It is also kept in memory, because every request needs it and there are few users.
 
 import assert from 'node:assert/strict';
-import { encodeUint64 } from '../bytes.js';
-import { type AuthRevision, authRevision } from '../numbers.js';
-import type { Permission } from '../operations/action.js';
-import type { Table, TableSource } from '../tables.js';
-import { permissionMessage, permissionOf } from '../wire/fields.js';
+import { encodeUint64 } from '../bytes.ts';
+import { type AuthRevision, authRevision } from '../numbers.ts';
+import type { Permission } from '../operations/action.ts';
+import type { Table, TableSource } from '../tables.ts';
+import { permissionMessage, permissionOf } from '../wire/fields.ts';
 import { authpb } from '../wire/generated/messages.js';
-import { EndDateIndex } from './end-date-index.js';
+import { EndDateIndex } from './end-date-index.ts';
 
 const key = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 const enabledKey = key('authEnabled');

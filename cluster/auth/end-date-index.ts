@@ -1,4 +1,4 @@
-import { type EndDate, parseEndDateRole } from '../operations/end-dates.js';
+import { type EndDate, parseEndDateRole } from '../operations/end-dates.ts';
 
 /** The end dates among the roles. It is derived from their names, and is not stored itself. */
 export class EndDateIndex {

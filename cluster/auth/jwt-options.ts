@@ -1,8 +1,8 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { ClusterError } from '../errors.js';
-import { fileProblem } from '../given-files.js';
-import type { Caller } from '../operations/action.js';
+import { ClusterError } from '../errors.ts';
+import { fileProblem } from '../given-files.ts';
+import type { Caller } from '../operations/action.ts';
 
 /** The required key type, in Node's terms, and the curve for elliptic-curve keys. */
 interface KeyRule {

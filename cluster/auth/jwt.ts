@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto';
 import { jwtVerify, SignJWT } from 'jose';
-import { ClusterError } from '../errors.js';
-import { authRevision } from '../numbers.js';
-import type { Caller } from '../operations/action.js';
-import { type JwtKeys, type JwtOptions, readJwtKeys, type SignedTokenProvider } from './jwt-options.js';
+import { ClusterError } from '../errors.ts';
+import { authRevision } from '../numbers.ts';
+import type { Caller } from '../operations/action.ts';
+import { type JwtKeys, type JwtOptions, readJwtKeys, type SignedTokenProvider } from './jwt-options.ts';
 
 // Import this file only when JSON Web Tokens are configured: loading jose takes a tenth of a member's start time.
 

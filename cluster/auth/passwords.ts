@@ -1,5 +1,5 @@
-import { ClusterError } from '../errors.js';
-import { type Cancellable, Semaphore } from '../operations/semaphore.js';
+import { ClusterError } from '../errors.ts';
+import { type Cancellable, Semaphore } from '../operations/semaphore.ts';
 
 // bcrypt runs on libuv's threads, which the log's fsyncs need as well: at cost 10, one comparison occupies a thread for
 // 60 ms. So only a few run at a time, and the others wait in a queue. The library is loaded on first use, because most

@@ -1,4 +1,4 @@
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 // bbolt's file format: pages of equal size, each with a header, all numbers little-endian. Pages 0 and 1 are meta
 // pages; the valid one with the higher transaction number applies. A page that needs more space continues on the pages

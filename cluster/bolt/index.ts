@@ -1,4 +1,4 @@
-export type { Row } from './format.js';
-export { BoltReader, digestBytes } from './reader.js';
-export type { PageSink } from './tree-writer.js';
-export { BoltWriter } from './writer.js';
+export type { Row } from './format.ts';
+export { BoltReader, digestBytes } from './reader.ts';
+export type { PageSink } from './tree-writer.ts';
+export { BoltWriter } from './writer.ts';

@@ -1,7 +1,7 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import { quote as shellWord } from 'shlex';
-import { ClusterError } from '../errors.js';
-import { readErrorMessages } from '../given-files.js';
+import { ClusterError } from '../errors.ts';
+import { readErrorMessages } from '../given-files.ts';
 import {
   type BoltMeta,
   bucketFlag,
@@ -12,8 +12,8 @@ import {
   type Row,
   readPageId,
   snapshotDamagedError,
-} from './format.js';
-import { TreeReader } from './tree.js';
+} from './format.ts';
+import { TreeReader } from './tree.ts';
 
 /** A bucket: its root page, or the content of its only page. */
 type Bucket = { readonly root: number } | { readonly inline: Buffer };

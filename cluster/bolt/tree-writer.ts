@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { bucketHeaderBytes, elementBytes, pageHeaderBytes, pageKinds, writePageHeader } from './format.js';
+import { bucketHeaderBytes, elementBytes, pageHeaderBytes, pageKinds, writePageHeader } from './format.ts';
 
 /** bbolt stores a bucket up to this fraction of a page inside its parent's page. */
 const inlinePart = 1 / 4;

@@ -6,7 +6,7 @@ import {
   readPageHeader,
   readPageId,
   snapshotDamagedError,
-} from './format.js';
+} from './format.ts';
 
 interface Element {
   readonly key: Buffer;

@@ -6,8 +6,8 @@ import {
   pageKinds,
   type Row,
   writePageHeader,
-} from './format.js';
-import { type PageSink, PageWriter, TreeWriter } from './tree-writer.js';
+} from './format.ts';
+import { type PageSink, PageWriter, TreeWriter } from './tree-writer.ts';
 
 export interface WriterOptions {
   readonly pageBytes?: number;

@@ -1,12 +1,12 @@
-import { ClusterError, hasCode } from '../errors.js';
-import { type AuthRevision, authRevision } from '../numbers.js';
-import type { Permission } from '../operations/action.js';
-import type { KeyRange } from '../operations/kv.js';
-import { int64ToNumber, keyRangeFields, permissionMessage, permissionOf } from '../wire/fields.js';
-import { authMethods } from '../wire/services.js';
-import type { CallOptions } from './channel.js';
-import type { FailoverCaller } from './cluster-calls.js';
-import { mayHaveEtcd34 } from './cluster-version.js';
+import { ClusterError, hasCode } from '../errors.ts';
+import { type AuthRevision, authRevision } from '../numbers.ts';
+import type { Permission } from '../operations/action.ts';
+import type { KeyRange } from '../operations/kv.ts';
+import { int64ToNumber, keyRangeFields, permissionMessage, permissionOf } from '../wire/fields.ts';
+import { authMethods } from '../wire/services.ts';
+import type { CallOptions } from './channel.ts';
+import type { FailoverCaller } from './cluster-calls.ts';
+import { mayHaveEtcd34 } from './cluster-version.ts';
 
 export interface AuthState {
   readonly enabled: boolean;

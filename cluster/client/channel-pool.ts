@@ -1,7 +1,7 @@
 // Lets successive clients use the same connections, which saves a TLS handshake for each client and endpoint.
 
-import { Channel, type ClientTls, type TransportOptions } from './channel.js';
-import type { Endpoint } from './endpoint.js';
+import { Channel, type ClientTls, type TransportOptions } from './channel.ts';
+import type { Endpoint } from './endpoint.ts';
 
 /**
  * A host that loses power does not close its connections, so one that has long been idle may be dead without a sign.

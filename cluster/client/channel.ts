@@ -8,11 +8,11 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import { TimeoutError } from '../deadline.js';
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import type { Method } from '../wire/method.js';
-import { type Endpoint, proxyForEndpoint } from './endpoint.js';
-import { fromGrpcError, noResponseError } from './failure.js';
+import { TimeoutError } from '../deadline.ts';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import type { Method } from '../wire/method.ts';
+import { type Endpoint, proxyForEndpoint } from './endpoint.ts';
+import { fromGrpcError, noResponseError } from './failure.ts';
 
 export interface AttemptOptions {
   readonly timeoutMs: number;

@@ -1,4 +1,4 @@
-import { type LeaseId, leaseId, type MemberId, memberId, type Revision, type Term, term } from '../numbers.js';
+import { type LeaseId, leaseId, type MemberId, memberId, type Revision, type Term, term } from '../numbers.ts';
 import {
   type Bytes,
   type Compare,
@@ -17,17 +17,17 @@ import {
   toBytes,
   type WatchEvent,
   type WatchRange,
-} from '../operations/kv.js';
-import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.js';
+} from '../operations/kv.ts';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.ts';
 import { etcdserverpb } from '../wire/generated/messages.js';
-import { deleteRangeToProto, putToProto, rangeToProto, txnToProto } from '../wire/requests.js';
-import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.js';
-import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.js';
-import { AuthClient } from './auth-calls.js';
-import type { CallOptions, ClientTls, TransportOptions } from './channel.js';
-import type { ChannelPool } from './channel-pool.js';
-import { FailoverCaller, type Login } from './cluster-calls.js';
-import { watch } from './watch.js';
+import { deleteRangeToProto, putToProto, rangeToProto, txnToProto } from '../wire/requests.ts';
+import { deleteRangeResultOf, headerOf, putResultOf, rangeResultOf, txnResultOf } from '../wire/responses.ts';
+import { clusterMethods, healthMethods, kvMethods, leaseMethods, maintenanceMethods } from '../wire/services.ts';
+import { AuthClient } from './auth-calls.ts';
+import type { CallOptions, ClientTls, TransportOptions } from './channel.ts';
+import type { ChannelPool } from './channel-pool.ts';
+import { FailoverCaller, type Login } from './cluster-calls.ts';
+import { watch } from './watch.ts';
 
 export interface ConnectOptions extends TransportOptions {
   /** `https://host:port`, `http://host:port` (unencrypted), or `host:port`, which is encrypted if `tls` is given. */

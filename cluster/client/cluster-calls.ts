@@ -1,10 +1,10 @@
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import type { Method } from '../wire/method.js';
-import { authMethods } from '../wire/services.js';
-import type { CallOptions, Channel, ClientTls, TransportOptions } from './channel.js';
-import { type ChannelPool, type HeldChannel, ownChannel } from './channel-pool.js';
-import { parseEndpoint } from './endpoint.js';
-import { hasServerResponded } from './failure.js';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import type { Method } from '../wire/method.ts';
+import { authMethods } from '../wire/services.ts';
+import type { CallOptions, Channel, ClientTls, TransportOptions } from './channel.ts';
+import { type ChannelPool, type HeldChannel, ownChannel } from './channel-pool.ts';
+import { parseEndpoint } from './endpoint.ts';
+import { hasServerResponded } from './failure.ts';
 
 /** Whether the request may be sent twice. */
 type Repeatable = 'repeatable' | 'once';

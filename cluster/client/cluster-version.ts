@@ -1,8 +1,8 @@
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 import { etcdserverpb } from '../wire/generated/messages.js';
-import { maintenanceMethods } from '../wire/services.js';
-import type { CallOptions } from './channel.js';
-import type { FailoverCaller } from './cluster-calls.js';
+import { maintenanceMethods } from '../wire/services.ts';
+import type { CallOptions } from './channel.ts';
+import type { FailoverCaller } from './cluster-calls.ts';
 
 /** The errors with which a cluster answers unless it knows that every member runs etcd 3.5. */
 const notAll35Codes: ReadonlySet<ClusterErrorCode> = new Set([

@@ -1,6 +1,6 @@
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { unescape as unescapeUrl } from 'node:querystring';
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 /** The address of a server's client port. */
 export interface Endpoint {

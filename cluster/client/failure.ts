@@ -1,6 +1,6 @@
 import { status as grpc, type ServiceError } from '@grpc/grpc-js';
-import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, hasCode } from '../errors.js';
-import { type Endpoint, proxyForEndpoint } from './endpoint.js';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, hasCode } from '../errors.ts';
+import { type Endpoint, proxyForEndpoint } from './endpoint.ts';
 
 type NetworkFailure = 'refused' | 'unresolved' | 'no-route' | 'timeout' | 'other';
 

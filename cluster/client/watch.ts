@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { ClusterError, errorCodeFromMessage } from '../errors.js';
-import { revision } from '../numbers.js';
-import type { WatchEvent, WatchRange } from '../operations/kv.js';
-import { int64ToNumber, keyRangeFields } from '../wire/fields.js';
+import { ClusterError, errorCodeFromMessage } from '../errors.ts';
+import { revision } from '../numbers.ts';
+import type { WatchEvent, WatchRange } from '../operations/kv.ts';
+import { int64ToNumber, keyRangeFields } from '../wire/fields.ts';
 import { type etcdserverpb, mvccpb } from '../wire/generated/messages.js';
-import { headerOf, keyValueOf } from '../wire/responses.js';
-import { watchMethods } from '../wire/services.js';
-import type { CallOptions } from './channel.js';
-import { type FailoverCaller, retryableCodes } from './cluster-calls.js';
+import { headerOf, keyValueOf } from '../wire/responses.ts';
+import { watchMethods } from '../wire/services.ts';
+import type { CallOptions } from './channel.ts';
+import { type FailoverCaller, retryableCodes } from './cluster-calls.ts';
 
 /** Enough retries to outlast a cluster restart, which takes seconds. */
 const maxRetries = 50;

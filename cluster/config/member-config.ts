@@ -1,15 +1,15 @@
-import type { LogLevel } from '../logger.js';
-import type { AllowedNames, CertificateRules } from '../tls/certificate-rules.js';
-import type { TlsFiles } from '../tls/pair.js';
-import type { TlsProtocol } from '../tls/protocol.js';
-import { checkDataFlags, checkFlags } from './checks/checks.js';
-import { quotaBytes } from './checks/disk-space.js';
-import { ignoredFeatureGates } from './flags/feature-gates.js';
-import { type FlagValues, initialCluster } from './flags/flags.js';
-import { parseAutoCompaction, parseLogRotation, throwFlagFindings } from './flags/texts.js';
-import { type ParsedFlags, readFileFlags, readFlags } from './sources/values.js';
-import type { Environment } from './sources/written-flags.js';
-import type { ConfigFile } from './sources/yaml-settings.js';
+import type { LogLevel } from '../logger.ts';
+import type { AllowedNames, CertificateRules } from '../tls/certificate-rules.ts';
+import type { TlsFiles } from '../tls/pair.ts';
+import type { TlsProtocol } from '../tls/protocol.ts';
+import { checkDataFlags, checkFlags } from './checks/checks.ts';
+import { quotaBytes } from './checks/disk-space.ts';
+import { ignoredFeatureGates } from './flags/feature-gates.ts';
+import { type FlagValues, initialCluster } from './flags/flags.ts';
+import { parseAutoCompaction, parseLogRotation, throwFlagFindings } from './flags/texts.ts';
+import { type ParsedFlags, readFileFlags, readFlags } from './sources/values.ts';
+import type { Environment } from './sources/written-flags.ts';
+import type { ConfigFile } from './sources/yaml-settings.ts';
 
 /** The complete, checked configuration of a member. */
 export type MemberConfig = Readonly<ReturnType<typeof memberConfig>>;

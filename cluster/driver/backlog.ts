@@ -1,9 +1,9 @@
-import { type MemberId, noMember, type Term } from '../numbers.js';
-import type { ProposeResult } from '../raft/core.js';
-import type { Entry } from '../raft/types.js';
-import { ApplyWindow } from './apply-window.js';
-import { bytesOf, InFlightProposals } from './in-flight.js';
-import type { DriverDependencies, DriverOptions, Proposal } from './parts.js';
+import { type MemberId, noMember, type Term } from '../numbers.ts';
+import type { ProposeResult } from '../raft/core.ts';
+import type { Entry } from '../raft/types.ts';
+import { ApplyWindow } from './apply-window.ts';
+import { bytesOf, InFlightProposals } from './in-flight.ts';
+import type { DriverDependencies, DriverOptions, Proposal } from './parts.ts';
 
 /**
  * Limit for the commands in one proposal to raft, which a follower forwards as one message. A single command may exceed

@@ -1,6 +1,6 @@
-import type { Cancel, Clock } from '../clock.js';
-import type { Index, MemberId } from '../numbers.js';
-import type { Message } from '../raft/types.js';
+import type { Cancel, Clock } from '../clock.ts';
+import type { Index, MemberId } from '../numbers.ts';
+import type { Message } from '../raft/types.ts';
 
 type Commit = Extract<Message, { kind: 'commit' }>;
 

@@ -1,6 +1,6 @@
-import type { ProposalId } from '../apply/command.js';
-import type { Term } from '../numbers.js';
-import type { Proposal } from './parts.js';
+import type { ProposalId } from '../apply/command.ts';
+import type { Term } from '../numbers.ts';
+import type { Proposal } from './parts.ts';
 
 interface Batch {
   readonly term: Term;

@@ -1,5 +1,5 @@
-import { bytesOfMessage } from '../peers/codec.js';
-import type { Message } from '../raft/types.js';
+import { bytesOfMessage } from '../peers/codec.ts';
+import type { Message } from '../raft/types.ts';
 
 export interface InboxLimits {
   /**

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Ready, SnapshotMetadata } from '../raft/types.js';
-import type { DriverDependencies } from './parts.js';
+import type { Ready, SnapshotMetadata } from '../raft/types.ts';
+import type { DriverDependencies } from './parts.ts';
 
 /**
  * Replaces state and log by a received snapshot. The driver's turns are suspended until this is done, and input is

@@ -1,6 +1,6 @@
-import type { ByteSource } from '../byte-source.js';
-import type { Index } from '../numbers.js';
-import type { Entry, Membership, SnapshotMetadata } from '../raft/types.js';
+import type { ByteSource } from '../byte-source.ts';
+import type { Index } from '../numbers.ts';
+import type { Entry, Membership, SnapshotMetadata } from '../raft/types.ts';
 
 export interface StateMachine {
   /** The last entry applied, in memory. */

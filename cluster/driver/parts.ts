@@ -1,18 +1,18 @@
-import type { ProposalId } from '../apply/command.js';
-import type { Clock } from '../clock.js';
-import type { ClusterError } from '../errors.js';
-import type { Log } from '../log/log.js';
-import type { Logger } from '../logger.js';
-import type { Metrics } from '../metrics.js';
-import type { MemberId, Term } from '../numbers.js';
-import type { PeerNetwork } from '../peers/network.js';
-import type { Raft } from '../raft/raft.js';
-import type { Entry, Role } from '../raft/types.js';
-import type { InboxLimits } from './inbox.js';
-import type { StateMachine } from './machine.js';
-import type { LinearizableReads } from './reads.js';
-import type { SnapshotFiles } from './snapshots.js';
-import type { LogCompactionOptions } from './state-commits.js';
+import type { ProposalId } from '../apply/command.ts';
+import type { Clock } from '../clock.ts';
+import type { ClusterError } from '../errors.ts';
+import type { Log } from '../log/log.ts';
+import type { Logger } from '../logger.ts';
+import type { Metrics } from '../metrics.ts';
+import type { MemberId, Term } from '../numbers.ts';
+import type { PeerNetwork } from '../peers/network.ts';
+import type { Raft } from '../raft/raft.ts';
+import type { Entry, Role } from '../raft/types.ts';
+import type { InboxLimits } from './inbox.ts';
+import type { StateMachine } from './machine.ts';
+import type { LinearizableReads } from './reads.ts';
+import type { SnapshotFiles } from './snapshots.ts';
+import type { LogCompactionOptions } from './state-commits.ts';
 
 export interface DriverOptions extends LogCompactionOptions, InboxLimits {
   readonly tickMs: number;

@@ -1,16 +1,16 @@
-import { encodeCommand } from '../apply/command.js';
-import type { Clock } from '../clock.js';
-import type { Consensus, ConsensusStatus, Requester } from '../consensus.js';
-import { ClusterError } from '../errors.js';
-import { majorityOf } from '../members/reconfiguration.js';
-import { Metrics } from '../metrics.js';
-import { type ClusterId, formatHexId, type MemberId, noMember } from '../numbers.js';
-import { type Action, type ActionOutcome, type Caller, entryKindOf } from '../operations/action.js';
-import { maxReplicatedEntryBytes } from '../peers/limits.js';
-import type { PendingProposals } from '../proposals.js';
-import type { Driver } from './driver.js';
-import type { StateMachine } from './machine.js';
-import type { LinearizableReads } from './reads.js';
+import { encodeCommand } from '../apply/command.ts';
+import type { Clock } from '../clock.ts';
+import type { Consensus, ConsensusStatus, Requester } from '../consensus.ts';
+import { ClusterError } from '../errors.ts';
+import { majorityOf } from '../members/reconfiguration.ts';
+import { Metrics } from '../metrics.ts';
+import { type ClusterId, formatHexId, type MemberId, noMember } from '../numbers.ts';
+import { type Action, type ActionOutcome, type Caller, entryKindOf } from '../operations/action.ts';
+import { maxReplicatedEntryBytes } from '../peers/limits.ts';
+import type { PendingProposals } from '../proposals.ts';
+import type { Driver } from './driver.ts';
+import type { StateMachine } from './machine.ts';
+import type { LinearizableReads } from './reads.ts';
 
 export interface ConsensusLimits {
   readonly electionMs: number;

@@ -1,7 +1,7 @@
-import { ClusterError } from '../errors.js';
-import { Metrics } from '../metrics.js';
-import type { Index } from '../numbers.js';
-import type { ReadState } from '../raft/types.js';
+import { ClusterError } from '../errors.ts';
+import { Metrics } from '../metrics.ts';
+import type { Index } from '../numbers.ts';
+import type { ReadState } from '../raft/types.ts';
 
 interface Waiter {
   readonly deadline: number;

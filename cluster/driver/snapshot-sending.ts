@@ -1,8 +1,8 @@
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import type { LogFields } from '../logger.js';
-import type { MemberId } from '../numbers.js';
-import type { DriverDependencies } from './parts.js';
-import type { SnapshotFiles } from './snapshots.js';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import type { LogFields } from '../logger.ts';
+import type { MemberId } from '../numbers.ts';
+import type { DriverDependencies } from './parts.ts';
+import type { SnapshotFiles } from './snapshots.ts';
 
 const progressIntervalMs = 5000;
 /** The pause after a failed snapshot starts at one tick, and grows to 30 s with the default heartbeat interval. */

@@ -1,14 +1,14 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ClusterError, hasCode, messageOf } from '../errors.js';
-import { unreadableFileError } from '../log/failures.js';
-import type { Log } from '../log/log.js';
-import { nodeDisk } from '../log/node-disk.js';
-import { index, type MemberId, memberId, noMember, term } from '../numbers.js';
-import type { OnSnapshotProgress, PeerNetwork } from '../peers/network.js';
-import type { HardState, SnapshotMetadata } from '../raft/types.js';
-import { verifyStoreFile } from '../store/index.js';
-import type { StateMachine } from './machine.js';
+import { ClusterError, hasCode, messageOf } from '../errors.ts';
+import { unreadableFileError } from '../log/failures.ts';
+import type { Log } from '../log/log.ts';
+import { nodeDisk } from '../log/node-disk.ts';
+import { index, type MemberId, memberId, noMember, term } from '../numbers.ts';
+import type { OnSnapshotProgress, PeerNetwork } from '../peers/network.ts';
+import type { HardState, SnapshotMetadata } from '../raft/types.ts';
+import { verifyStoreFile } from '../store/index.ts';
+import type { StateMachine } from './machine.ts';
 
 const stateFile = (mark: SnapshotMetadata) => `received-${mark.index}.db`;
 const receivedFile = /^received-(\d+)\.db$/;

@@ -1,11 +1,11 @@
-import { maxHeldLogBytes } from '../log/limits.js';
-import type { Log } from '../log/log.js';
-import type { Logger } from '../logger.js';
-import { type Index, index } from '../numbers.js';
-import type { PeerNetwork } from '../peers/network.js';
-import type { Raft } from '../raft/raft.js';
-import type { StateMachine } from './machine.js';
-import type { SnapshotFiles } from './snapshots.js';
+import { maxHeldLogBytes } from '../log/limits.ts';
+import type { Log } from '../log/log.ts';
+import type { Logger } from '../logger.ts';
+import { type Index, index } from '../numbers.ts';
+import type { PeerNetwork } from '../peers/network.ts';
+import type { Raft } from '../raft/raft.ts';
+import type { StateMachine } from './machine.ts';
+import type { SnapshotFiles } from './snapshots.ts';
 
 interface StateCommitParts {
   readonly machine: StateMachine;

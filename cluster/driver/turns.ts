@@ -1,4 +1,4 @@
-import type { Clock } from '../clock.js';
+import type { Clock } from '../clock.ts';
 
 /** With this many inputs in one event loop iteration, the member counts as busy and batches them. */
 const busyInputs = 3;

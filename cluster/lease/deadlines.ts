@@ -1,6 +1,6 @@
-import type { LeaseId } from '../numbers.js';
-import type { LeaseCheckpoint } from '../operations/action.js';
-import type { Lease, LeaseObserver } from './leases.js';
+import type { LeaseId } from '../numbers.ts';
+import type { LeaseCheckpoint } from '../operations/action.ts';
+import type { Lease, LeaseObserver } from './leases.ts';
 
 /**
  * Leases with a longer TTL get a checkpoint of their remaining time at this interval, so that a new leader does not

@@ -1,4 +1,4 @@
-export { LeaseDeadlines } from './deadlines.js';
-export { LeaseKeeper } from './keeper.js';
-export { checkLeaseTtl, type Lease, type LeaseObserver, Leases } from './leases.js';
-export { Lessor } from './lessor.js';
+export { LeaseDeadlines } from './deadlines.ts';
+export { LeaseKeeper } from './keeper.ts';
+export { checkLeaseTtl, type Lease, type LeaseObserver, Leases } from './leases.ts';
+export { Lessor } from './lessor.ts';

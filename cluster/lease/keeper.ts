@@ -1,9 +1,9 @@
-import type { Clock } from '../clock.js';
-import type { Consensus } from '../consensus.js';
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import { type LeaseId, type MemberId, noMember } from '../numbers.js';
-import type { Caller } from '../operations/action.js';
-import type { Lease } from './leases.js';
+import type { Clock } from '../clock.ts';
+import type { Consensus } from '../consensus.ts';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import { type LeaseId, type MemberId, noMember } from '../numbers.ts';
+import type { Caller } from '../operations/action.ts';
+import type { Lease } from './leases.ts';
 import {
   ConfirmedLeadership,
   decodeLeaseRequests,
@@ -13,7 +13,7 @@ import {
   handleLeaseRequests,
   type LeaseHandlerDependencies,
   type LeaseRequest,
-} from './requests.js';
+} from './requests.ts';
 
 interface KeeperParts extends Omit<LeaseHandlerDependencies, 'leadership'> {
   readonly consensus: Pick<Consensus, 'linearize' | 'status'>;

@@ -1,8 +1,8 @@
-import { asBuffer, encodeUint64 } from '../bytes.js';
-import { ClusterError } from '../errors.js';
-import { formatHexId, type LeaseId, leaseId, noLease } from '../numbers.js';
-import { maxLeaseTtlSeconds } from '../operations/action.js';
-import type { Table, TableSource } from '../tables.js';
+import { asBuffer, encodeUint64 } from '../bytes.ts';
+import { ClusterError } from '../errors.ts';
+import { formatHexId, type LeaseId, leaseId, noLease } from '../numbers.ts';
+import { maxLeaseTtlSeconds } from '../operations/action.ts';
+import type { Table, TableSource } from '../tables.ts';
 
 export interface Lease {
   readonly id: LeaseId;

@@ -1,4 +1,4 @@
-import type { ConsensusStatus } from '../consensus.js';
+import type { ConsensusStatus } from '../consensus.ts';
 
 export type ApplyProgress = Pick<ConsensusStatus, 'commitIndex' | 'appliedIndex'>;
 

@@ -1,13 +1,13 @@
-import type { Clock } from '../clock.js';
-import type { Consensus } from '../consensus.js';
-import { ClusterError, parseErrorCode } from '../errors.js';
-import type { LeaseMetrics } from '../metrics.js';
-import { authRevision, type LeaseId, leaseId, type Term } from '../numbers.js';
-import type { Caller } from '../operations/action.js';
-import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.js';
+import type { Clock } from '../clock.ts';
+import type { Consensus } from '../consensus.ts';
+import { ClusterError, parseErrorCode } from '../errors.ts';
+import type { LeaseMetrics } from '../metrics.ts';
+import { authRevision, type LeaseId, leaseId, type Term } from '../numbers.ts';
+import type { Caller } from '../operations/action.ts';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../wire/fields.ts';
 import { quorate } from '../wire/generated/messages.js';
-import type { LeaseDeadlines } from './deadlines.js';
-import type { Lessor } from './lessor.js';
+import type { LeaseDeadlines } from './deadlines.ts';
+import type { Lessor } from './lessor.ts';
 
 /** A request that only the leader can answer. */
 export interface LeaseRequest {

@@ -4,7 +4,7 @@
 
 import type { Socket } from 'node:net';
 import { Duplex, pipeline, Transform } from 'node:stream';
-import { type Frame, firstFrame, frameFlags, frameTypes, http2FrameHeaderBytes, prefaceBytes } from './frames.js';
+import { type Frame, firstFrame, frameFlags, frameTypes, http2FrameHeaderBytes, prefaceBytes } from './frames.ts';
 
 const priorityBytes = 5;
 /**

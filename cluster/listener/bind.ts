@@ -1,7 +1,7 @@
 import type { AddressInfo, Server } from 'node:net';
-import type { Address } from '../address.js';
-import { ClusterError } from '../errors.js';
-import { findPortOwner } from './port-holder.js';
+import type { Address } from '../address.ts';
+import { ClusterError } from '../errors.ts';
+import { findPortOwner } from './port-holder.ts';
 
 /**
  * Binds the server to an address and returns the port. As in etcd, `localhost` means 127.0.0.1, and 0.0.0.0 means all

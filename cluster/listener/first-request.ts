@@ -4,7 +4,7 @@
 import { getPackedSettings, type Settings } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { hasInvalidAuthority, withValidAuthorities } from './authority.js';
+import { hasInvalidAuthority, withValidAuthorities } from './authority.ts';
 import {
   connectionFrame,
   type Frame,
@@ -13,7 +13,7 @@ import {
   frameTypes,
   http2FrameHeaderBytes,
   prefaceBytes,
-} from './frames.js';
+} from './frames.ts';
 
 /** Enough for the headers of the first request, and for data that a client sends before it has read our settings. */
 const maxBytes = 128 * 1024;

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import type { Cancel } from '../clock.js';
+import type { Cancel } from '../clock.ts';
 
 /**
  * Closes each idle connection once it has received nothing for `lingerMs`. Closing it at once would fail a request that

@@ -2,26 +2,26 @@ import type { Settings } from 'node:http2';
 import { createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
-import { type Address, remoteHostPort, withPort } from '../address.js';
-import { ClusterError } from '../errors.js';
-import { type Logger, RateLimitedLog } from '../logger.js';
-import { type CertificateRejection, TlsAdmissionControl } from '../tls/admission.js';
-import { cachePeerChains, cachePeerChainsIfNeeded } from '../tls/certificate-id.js';
-import type { CertificateRules } from '../tls/certificate-rules.js';
+import { type Address, remoteHostPort, withPort } from '../address.ts';
+import { ClusterError } from '../errors.ts';
+import { type Logger, RateLimitedLog } from '../logger.ts';
+import { type CertificateRejection, TlsAdmissionControl } from '../tls/admission.ts';
+import { cachePeerChains, cachePeerChainsIfNeeded } from '../tls/certificate-id.ts';
+import type { CertificateRules } from '../tls/certificate-rules.ts';
 import {
   describeCurveFailure,
   describeHandshakeFailure,
   handshakeTimeoutReason,
   isHangUp,
-} from '../tls/handshake-failures.js';
-import type { TlsMaterial } from '../tls/material.js';
-import { bind } from './bind.js';
-import { awaitClientHello } from './client-hello.js';
-import { awaitFirstRequest, turnAway } from './first-request.js';
-import { HandshakeQueue } from './handshake-queue.js';
-import { detectHttpVersion, type HttpVersion } from './http-version.js';
-import { type Http1Handlers, type Http1Limits, Http1Server } from './http1-server.js';
-import { closeWhenQuiet } from './lingering.js';
+} from '../tls/handshake-failures.ts';
+import type { TlsMaterial } from '../tls/material.ts';
+import { bind } from './bind.ts';
+import { awaitClientHello } from './client-hello.ts';
+import { awaitFirstRequest, turnAway } from './first-request.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
+import { detectHttpVersion, type HttpVersion } from './http-version.ts';
+import { type Http1Handlers, type Http1Limits, Http1Server } from './http1-server.ts';
+import { closeWhenQuiet } from './lingering.ts';
 
 interface ListenerTls {
   readonly material: TlsMaterial;

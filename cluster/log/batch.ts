@@ -1,4 +1,4 @@
-import type { Entry } from '../raft/types.js';
+import type { Entry } from '../raft/types.ts';
 import {
   alignTo8,
   entryFieldBytes,
@@ -8,7 +8,7 @@ import {
   recordHeaderBytes,
   recordKinds,
   recordSignature,
-} from './records.js';
+} from './records.ts';
 
 const wordSize = 2 ** 32;
 

@@ -1,8 +1,8 @@
-import type { Entry } from '../raft/types.js';
-import type { EntryTable } from './entry-table.js';
-import { logDamagedError } from './failures.js';
-import { decodeEntryFields, RecordReader } from './record-reader.js';
-import { entryKindOf, entryRecordBytes } from './records.js';
+import type { Entry } from '../raft/types.ts';
+import type { EntryTable } from './entry-table.ts';
+import { logDamagedError } from './failures.ts';
+import { decodeEntryFields, RecordReader } from './record-reader.ts';
+import { entryKindOf, entryRecordBytes } from './records.ts';
 
 const maxWindowBytes = 1 << 20;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type Index, type Term, index as toIndex } from '../numbers.js';
-import type { Segment } from './segment.js';
+import { type Index, type Term, index as toIndex } from '../numbers.ts';
+import type { Segment } from './segment.ts';
 
 const initialCapacity = 1024;
 

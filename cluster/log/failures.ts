@@ -1,4 +1,4 @@
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 const rebuildHint =
   'do not repair the file; if the cluster has a quorum without this member, remove its data and let it be rebuilt from the others, otherwise restore the cluster from a snapshot';

@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { Disk } from '../disk.js';
-import { ClusterError } from '../errors.js';
-import { type Index, type Term, index as toIndex } from '../numbers.js';
-import type { Entry, HardState, LogView, SnapshotMetadata } from '../raft/types.js';
-import { EntryCache, readEntries } from './entry-source.js';
-import type { EntryTable } from './entry-table.js';
-import { runDiskOperation } from './failures.js';
+import type { Disk } from '../disk.ts';
+import { ClusterError } from '../errors.ts';
+import { type Index, type Term, index as toIndex } from '../numbers.ts';
+import type { Entry, HardState, LogView, SnapshotMetadata } from '../raft/types.ts';
+import { EntryCache, readEntries } from './entry-source.ts';
+import type { EntryTable } from './entry-table.ts';
+import { runDiskOperation } from './failures.ts';
 import {
   encodeHardState,
   encodeSnapshotMetadata,
   entryRecordBytes,
   hardStateRecordBytes,
   recordKinds,
-} from './records.js';
-import { createEmptyLog, type LogContents, recoverLog } from './recovery.js';
+} from './records.ts';
+import { createEmptyLog, type LogContents, recoverLog } from './recovery.ts';
 import {
   cacheBytesOf,
   type LogOptions,
@@ -22,8 +22,8 @@ import {
   preallocationOf,
   readSegmentHeader,
   type Segment,
-} from './segment.js';
-import { LogWriter, type SegmentHeaderState, SegmentRemover } from './writer.js';
+} from './segment.ts';
+import { LogWriter, type SegmentHeaderState, SegmentRemover } from './writer.ts';
 
 export type { LogOptions };
 

@@ -2,9 +2,9 @@ import { close, fdatasync, fdatasyncSync, fstatSync, ftruncate, open, readSync, 
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import type { Disk, DiskFile } from '../disk.js';
-import { syncPath } from '../disk.js';
-import type { Metrics } from '../metrics.js';
+import type { Disk, DiskFile } from '../disk.ts';
+import { syncPath } from '../disk.ts';
+import type { Metrics } from '../metrics.ts';
 
 // Uses file descriptors and callbacks, because a FileHandle's promises cost more than the write itself.
 const openFile = promisify(open);

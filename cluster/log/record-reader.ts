@@ -1,6 +1,6 @@
-import type { DiskFile } from '../disk.js';
-import { type Index, type Term, index as toIndex, term as toTerm } from '../numbers.js';
-import { alignTo8, entryFieldBytes, recordChecksum, recordHeaderBytes, recordSignature } from './records.js';
+import type { DiskFile } from '../disk.ts';
+import { type Index, type Term, index as toIndex, term as toTerm } from '../numbers.ts';
+import { alignTo8, entryFieldBytes, recordChecksum, recordHeaderBytes, recordSignature } from './records.ts';
 
 export interface LogRecord {
   readonly kind: number;

@@ -16,8 +16,8 @@
 // records.
 
 import { crc32c } from '@node-rs/crc32';
-import { type Index, memberId, index as toIndex, term as toTerm } from '../numbers.js';
-import type { EntryKind, HardState, SnapshotMetadata } from '../raft/types.js';
+import { type Index, memberId, index as toIndex, term as toTerm } from '../numbers.ts';
+import type { EntryKind, HardState, SnapshotMetadata } from '../raft/types.ts';
 
 export const formatVersion = 1;
 export const magic = Buffer.from('quorlog\n', 'latin1');

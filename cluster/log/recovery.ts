@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import type { Disk, DiskFile } from '../disk.js';
-import { ClusterError } from '../errors.js';
-import { noMember, index as toIndex } from '../numbers.js';
-import type { HardState, SnapshotMetadata } from '../raft/types.js';
-import { EntryTable } from './entry-table.js';
-import { logDamagedError, runDiskOperation } from './failures.js';
-import { decodeEntryFields, type LogRecord, RecordReader } from './record-reader.js';
-import { decodeHardState, decodeSnapshotMetadata, entryKindOf, recordKinds, type SegmentHeader } from './records.js';
+import type { Disk, DiskFile } from '../disk.ts';
+import { ClusterError } from '../errors.ts';
+import { noMember, index as toIndex } from '../numbers.ts';
+import type { HardState, SnapshotMetadata } from '../raft/types.ts';
+import { EntryTable } from './entry-table.ts';
+import { logDamagedError, runDiskOperation } from './failures.ts';
+import { decodeEntryFields, type LogRecord, RecordReader } from './record-reader.ts';
+import { decodeHardState, decodeSnapshotMetadata, entryKindOf, recordKinds, type SegmentHeader } from './records.ts';
 import {
   type Preallocation,
   parseSegmentSequence,
@@ -14,8 +14,8 @@ import {
   Segment,
   segmentName,
   temporarySegmentName,
-} from './segment.js';
-import { repairTail, writeContinuationRecord } from './tail.js';
+} from './segment.ts';
+import { repairTail, writeContinuationRecord } from './tail.ts';
 
 interface Recovered {
   readonly content: LogContents;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
 import { crc32c } from '@node-rs/crc32';
-import type { Disk, DiskFile } from '../disk.js';
-import { ClusterError } from '../errors.js';
-import { RecordBatch } from './batch.js';
-import { logDamagedError, runDiskOperation } from './failures.js';
-import { defaultSegmentBytes } from './limits.js';
-import { RecordReader } from './record-reader.js';
+import type { Disk, DiskFile } from '../disk.ts';
+import { ClusterError } from '../errors.ts';
+import { RecordBatch } from './batch.ts';
+import { logDamagedError, runDiskOperation } from './failures.ts';
+import { defaultSegmentBytes } from './limits.ts';
+import { RecordReader } from './record-reader.ts';
 import {
   decodeSegmentHeader,
   encodePreamble,
@@ -16,7 +16,7 @@ import {
   preambleBytes,
   recordKinds,
   type SegmentHeader,
-} from './records.js';
+} from './records.ts';
 
 const suffix = '.segment';
 const nameDigits = 16;

@@ -1,8 +1,8 @@
-import { RecordBatch } from './batch.js';
-import { logDamagedError, runDiskOperation } from './failures.js';
-import { RecordReader } from './record-reader.js';
-import { recordKinds } from './records.js';
-import { type Preallocation, type Segment, zeros } from './segment.js';
+import { RecordBatch } from './batch.ts';
+import { logDamagedError, runDiskOperation } from './failures.ts';
+import { RecordReader } from './record-reader.ts';
+import { recordKinds } from './records.ts';
+import { type Preallocation, type Segment, zeros } from './segment.ts';
 
 // Distinguishes a torn tail from damage, by what follows the last complete record.
 //

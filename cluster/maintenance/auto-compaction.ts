@@ -1,7 +1,7 @@
-import type { Cancel, Clock } from '../clock.js';
-import { hasCode } from '../errors.js';
-import type { Logger } from '../logger.js';
-import { type Revision, revision } from '../numbers.js';
+import type { Cancel, Clock } from '../clock.ts';
+import { hasCode } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import { type Revision, revision } from '../numbers.ts';
 
 export type Retention =
   | { readonly kind: 'periodic'; readonly retentionMs: number }

@@ -1,15 +1,15 @@
-import type { Row } from '../bolt/index.js';
-import { encodeUint64 } from '../bytes.js';
-import { Leases } from '../lease/index.js';
-import { Members } from '../members/members.js';
-import { formatHexId, type Index, type MemberId, revision, type Term } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import { type Change, Revisions } from '../store/index.js';
-import type { Table } from '../tables.js';
-import { bigIntToLong } from '../wire/fields.js';
+import type { Row } from '../bolt/index.ts';
+import { encodeUint64 } from '../bytes.ts';
+import { Leases } from '../lease/index.ts';
+import { Members } from '../members/members.ts';
+import { formatHexId, type Index, type MemberId, revision, type Term } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import { type Change, Revisions } from '../store/index.ts';
+import type { Table } from '../tables.ts';
+import { bigIntToLong } from '../wire/fields.ts';
 import { leasepb } from '../wire/generated/messages.js';
-import { encodeRevision, historyRows } from './key-value.js';
-import { type ReadView, yieldToEventLoop } from './view.js';
+import { encodeRevision, historyRows } from './key-value.ts';
+import { type ReadView, yieldToEventLoop } from './view.ts';
 
 // The state in etcd's format: buckets with keys and values, as in etcd 3.6. Version 3.4 accepts the file as well,
 // because it ignores unknown keys.

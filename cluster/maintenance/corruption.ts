@@ -1,9 +1,9 @@
-import { ClusterError, hasCode } from '../errors.js';
-import type { Logger } from '../logger.js';
-import { formatHexId, type MemberId, noMember, type Revision, revision } from '../numbers.js';
-import { int64ToNumber } from '../wire/fields.js';
+import { ClusterError, hasCode } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import { formatHexId, type MemberId, noMember, type Revision, revision } from '../numbers.ts';
+import { int64ToNumber } from '../wire/fields.ts';
 import { etcdserverpb } from '../wire/generated/messages.js';
-import type { KvHash } from './hash-kv.js';
+import type { KvHash } from './hash-kv.ts';
 
 interface CorruptionOptions {
   readonly self: MemberId;

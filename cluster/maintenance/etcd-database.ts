@@ -1,15 +1,15 @@
 // Writes the database of a new etcd cluster, member/snap/db.
 
 import { open } from 'node:fs/promises';
-import type { Row } from '../bolt/index.js';
-import { encodeUint64 } from '../bytes.js';
-import { type ClusterId, type MemberId, revision } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import { byKey, memberRows, metaKeys, removedRows } from './buckets.js';
-import { encodeRevision } from './key-value.js';
-import { writeBuckets } from './maintenance.js';
-import { batchRows, type SnapshotReadOptions } from './snapshot-reader.js';
-import { yieldToEventLoop } from './view.js';
+import type { Row } from '../bolt/index.ts';
+import { encodeUint64 } from '../bytes.ts';
+import { type ClusterId, type MemberId, revision } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import { byKey, memberRows, metaKeys, removedRows } from './buckets.ts';
+import { encodeRevision } from './key-value.ts';
+import { writeBuckets } from './maintenance.ts';
+import { batchRows, type SnapshotReadOptions } from './snapshot-reader.ts';
+import { yieldToEventLoop } from './view.ts';
 
 /** The contents of a database: those of a snapshot, or only users and roles. */
 export interface EtcdContents {

@@ -1,9 +1,9 @@
 import { crc32c } from '@node-rs/crc32';
-import { type Revision, revision } from '../numbers.js';
-import { type Change, Revisions } from '../store/index.js';
-import { checkRevision } from '../store/keys/view.js';
-import { historyRows } from './key-value.js';
-import { type ReadView, yieldToEventLoop } from './view.js';
+import { type Revision, revision } from '../numbers.ts';
+import { type Change, Revisions } from '../store/index.ts';
+import { checkRevision } from '../store/keys/view.ts';
+import { historyRows } from './key-value.ts';
+import { type ReadView, yieldToEventLoop } from './view.ts';
 
 /** The hash that members compare. Two members with the same `revision` and `compacted` must have the same hash. */
 export interface KvHash {

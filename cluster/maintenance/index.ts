@@ -1,18 +1,18 @@
-export { AutoCompactor, type Retention } from './auto-compaction.js';
-export { memberJson, storageVersion } from './buckets.js';
-export { CorruptionChecker, HashKvResponder } from './corruption.js';
-export { type EtcdContents, type EtcdRaftState, writeEtcdDatabase } from './etcd-database.js';
-export type { KvHash } from './hash-kv.js';
-export { Maintenance } from './maintenance.js';
-export { authBuckets, authRowsOf } from './snapshot-access.js';
-export type { Predecessor } from './snapshot-members.js';
-export { readSnapshotRange } from './snapshot-range.js';
+export { AutoCompactor, type Retention } from './auto-compaction.ts';
+export { memberJson, storageVersion } from './buckets.ts';
+export { CorruptionChecker, HashKvResponder } from './corruption.ts';
+export { type EtcdContents, type EtcdRaftState, writeEtcdDatabase } from './etcd-database.ts';
+export type { KvHash } from './hash-kv.ts';
+export { Maintenance } from './maintenance.ts';
+export { authBuckets, authRowsOf } from './snapshot-access.ts';
+export type { Predecessor } from './snapshot-members.ts';
+export { readSnapshotRange } from './snapshot-range.ts';
 export {
   type SnapshotAmendment,
   SnapshotReader,
   type SnapshotReadOptions,
   type SnapshotStatus,
   snapshotStatus,
-} from './snapshot-reader.js';
-export { type SnapshotSummary, summarizeSnapshot } from './snapshot-summary.js';
-export { yieldToEventLoop } from './view.js';
+} from './snapshot-reader.ts';
+export { type SnapshotSummary, summarizeSnapshot } from './snapshot-summary.ts';
+export { yieldToEventLoop } from './view.ts';

@@ -6,11 +6,11 @@
 // Written by hand for speed, because a snapshot may have a million rows. The bytes must equal etcd's, because they are
 // hashed.
 
-import type { Row } from '../bolt/index.js';
-import { writeUint64 } from '../bytes.js';
-import { leaseId, noLease, type Revision, revision } from '../numbers.js';
-import type { Change, ImportedChange, Revisions } from '../store/index.js';
-import { int64ToBigInt, int64ToNumber } from '../wire/fields.js';
+import type { Row } from '../bolt/index.ts';
+import { writeUint64 } from '../bytes.ts';
+import { leaseId, noLease, type Revision, revision } from '../numbers.ts';
+import type { Change, ImportedChange, Revisions } from '../store/index.ts';
+import { int64ToBigInt, int64ToNumber } from '../wire/fields.ts';
 import { mvccpb } from '../wire/generated/messages.js';
 
 type Record = Change['record'];

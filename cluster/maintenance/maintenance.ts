@@ -3,13 +3,13 @@ import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { crc32c } from '@node-rs/crc32';
-import { BoltWriter } from '../bolt/index.js';
-import { ClusterError, hasCode, isDiskFull } from '../errors.js';
-import { type Histogram, Metrics } from '../metrics.js';
-import { type Revision, type Term, term } from '../numbers.js';
-import { type Bucket, metaKeys, toEtcdBuckets } from './buckets.js';
-import { hashKeys, type KvHash } from './hash-kv.js';
-import { type ReadView, type VerifiableReadView, yieldToEventLoop } from './view.js';
+import { BoltWriter } from '../bolt/index.ts';
+import { ClusterError, hasCode, isDiskFull } from '../errors.ts';
+import { type Histogram, Metrics } from '../metrics.ts';
+import { type Revision, type Term, term } from '../numbers.ts';
+import { type Bucket, metaKeys, toEtcdBuckets } from './buckets.ts';
+import { hashKeys, type KvHash } from './hash-kv.ts';
+import { type ReadView, type VerifiableReadView, yieldToEventLoop } from './view.ts';
 
 interface MaintenanceOptions {
   /** Returns a view of the current state, which Maintenance closes. */

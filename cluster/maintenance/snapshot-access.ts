@@ -1,14 +1,14 @@
 // Reads the users, roles and passwords of a snapshot, and builds the rows that replace them in a restore.
 
 import assert from 'node:assert/strict';
-import { AuthStore, type Role, type User } from '../auth/directory.js';
-import type { Row } from '../bolt/index.js';
-import { authRevision, noLease, type Revision, revision } from '../numbers.js';
-import type { ImportedChange } from '../store/index.js';
-import type { Table } from '../tables.js';
-import { byKey } from './buckets.js';
-import { changeRow } from './key-value.js';
-import { type SnapshotAmendment, SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { AuthStore, type Role, type User } from '../auth/directory.ts';
+import type { Row } from '../bolt/index.ts';
+import { authRevision, noLease, type Revision, revision } from '../numbers.ts';
+import type { ImportedChange } from '../store/index.ts';
+import type { Table } from '../tables.ts';
+import { byKey } from './buckets.ts';
+import { changeRow } from './key-value.ts';
+import { type SnapshotAmendment, SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.ts';
 
 export const authBuckets = ['auth', 'authRoles', 'authUsers'] as const;
 

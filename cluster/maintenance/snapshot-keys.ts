@@ -1,8 +1,8 @@
 // Reads the keys with a prefix from a snapshot, in two passes, so that their values need not all be in memory at once.
 
-import { ClusterError } from '../errors.js';
-import { SnapshotReader } from './snapshot-reader.js';
-import { yieldToEventLoop } from './view.js';
+import { ClusterError } from '../errors.ts';
+import { SnapshotReader } from './snapshot-reader.ts';
+import { yieldToEventLoop } from './view.ts';
 
 export interface SnapshotKey {
   /** The position of the key's last change in the snapshot's history. */

@@ -1,5 +1,5 @@
-import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../numbers.js';
-import { SnapshotReader } from './snapshot-reader.js';
+import { type ClusterId, clusterId, type MemberId, memberId, parseHexId } from '../numbers.ts';
+import { SnapshotReader } from './snapshot-reader.ts';
 
 export interface SnapshotMember {
   /** In hexadecimal. */

@@ -1,4 +1,4 @@
-import { SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.ts';
 
 export interface SnapshotRange {
   readonly revision: number;

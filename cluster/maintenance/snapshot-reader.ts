@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
 import { crc32c } from '@node-rs/crc32';
-import { BoltReader, digestBytes, type Row } from '../bolt/index.js';
-import { ClusterError, messageOf } from '../errors.js';
-import { type LeaseId, leaseId, type Revision, revision } from '../numbers.js';
-import type { Change, CompactionState, ImportedChange } from '../store/index.js';
-import { int64ToBigInt, int64ToNumber } from '../wire/fields.js';
+import { BoltReader, digestBytes, type Row } from '../bolt/index.ts';
+import { ClusterError, messageOf } from '../errors.ts';
+import { type LeaseId, leaseId, type Revision, revision } from '../numbers.ts';
+import type { Change, CompactionState, ImportedChange } from '../store/index.ts';
+import { int64ToBigInt, int64ToNumber } from '../wire/fields.ts';
 import { leasepb } from '../wire/generated/messages.js';
-import { metaKeys } from './buckets.js';
-import { decodeKeyValue, decodeRevision } from './key-value.js';
-import { yieldToEventLoop } from './view.js';
+import { metaKeys } from './buckets.ts';
+import { decodeKeyValue, decodeRevision } from './key-value.ts';
+import { yieldToEventLoop } from './view.ts';
 
 const readBytes = 1 << 20;
 const maxPortion = 250;

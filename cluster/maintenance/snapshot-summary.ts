@@ -1,5 +1,5 @@
-import { type Revision, revision } from '../numbers.js';
-import { SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.js';
+import { type Revision, revision } from '../numbers.ts';
+import { SnapshotReader, type SnapshotReadOptions } from './snapshot-reader.ts';
 
 export interface SnapshotSummary {
   readonly revision: Revision;

@@ -1,6 +1,6 @@
-import { ClusterError } from '../errors.js';
-import type { StateView } from '../store/index.js';
-import { turnBudget } from '../turn-budget.js';
+import { ClusterError } from '../errors.ts';
+import type { StateView } from '../store/index.ts';
+import { turnBudget } from '../turn-budget.ts';
 
 /** The state at one index, implemented by the store's StateView. */
 export type ReadView = Pick<StateView, 'index' | 'table' | 'close'>;

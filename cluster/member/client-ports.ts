@@ -1,14 +1,14 @@
 import type { RequestListener } from 'node:http';
-import type { Address } from '../address.js';
-import { GrpcServer } from '../api/grpc/server.js';
-import { createProbeHttpHandler } from '../api/http/pages.js';
-import { drainLimits } from '../api/limits.js';
-import type { ApiState } from '../api/state.js';
-import type { MemberConfig } from '../config/index.js';
-import { Listener, type ListenerLimits, type ListenerOptions } from '../listener/listener.js';
-import type { Logger } from '../logger.js';
-import { processLimit } from '../process-limits.js';
-import type { CleanupStack } from './closing.js';
+import type { Address } from '../address.ts';
+import { GrpcServer } from '../api/grpc/server.ts';
+import { createProbeHttpHandler } from '../api/http/pages.ts';
+import { drainLimits } from '../api/limits.ts';
+import type { ApiState } from '../api/state.ts';
+import type { MemberConfig } from '../config/index.ts';
+import { Listener, type ListenerLimits, type ListenerOptions } from '../listener/listener.ts';
+import type { Logger } from '../logger.ts';
+import { processLimit } from '../process-limits.ts';
+import type { CleanupStack } from './closing.ts';
 
 interface ClientPorts extends Pick<ListenerOptions, 'tls'> {
   readonly config: MemberConfig;

@@ -1,8 +1,8 @@
-import { encodeUint64 } from '../bytes.js';
-import type { Cancel, Clock } from '../clock.js';
-import { hasCode } from '../errors.js';
-import type { MemberId } from '../numbers.js';
-import type { PeerNetwork } from '../peers/network.js';
+import { encodeUint64 } from '../bytes.ts';
+import type { Cancel, Clock } from '../clock.ts';
+import { hasCode } from '../errors.ts';
+import type { MemberId } from '../numbers.ts';
+import type { PeerNetwork } from '../peers/network.ts';
 
 interface TimeParts {
   readonly clock: Pick<Clock, 'now' | 'after'>;

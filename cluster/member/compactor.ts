@@ -1,6 +1,6 @@
-import type { Cancel, Clock } from '../clock.js';
-import { ClusterError } from '../errors.js';
-import { WriteDebt } from '../write-debt.js';
+import type { Cancel, Clock } from '../clock.ts';
+import { ClusterError } from '../errors.ts';
+import { WriteDebt } from '../write-debt.ts';
 
 export interface CompactionPace {
   /** The number of changes that one step visits. */

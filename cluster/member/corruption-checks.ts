@@ -1,11 +1,11 @@
-import type { Cancel, Clock } from '../clock.js';
-import type { MemberConfig } from '../config/index.js';
-import type { Logger } from '../logger.js';
-import { CorruptionChecker, HashKvResponder } from '../maintenance/index.js';
-import type { MemberId } from '../numbers.js';
-import type { PeerNetwork } from '../peers/network.js';
-import { proposeUntilApplied } from './own-proposals.js';
-import type { Replica } from './replica.js';
+import type { Cancel, Clock } from '../clock.ts';
+import type { MemberConfig } from '../config/index.ts';
+import type { Logger } from '../logger.ts';
+import { CorruptionChecker, HashKvResponder } from '../maintenance/index.ts';
+import type { MemberId } from '../numbers.ts';
+import type { PeerNetwork } from '../peers/network.ts';
+import { proposeUntilApplied } from './own-proposals.ts';
+import type { Replica } from './replica.ts';
 
 interface CorruptionCheckParts {
   readonly replica: Replica;

@@ -1,11 +1,11 @@
-import type { Clock } from '../clock.js';
-import { ClusterError, hasCode, messageOf } from '../errors.js';
-import type { Logger } from '../logger.js';
-import { formatHexId, type MemberId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { PeerNetwork } from '../peers/network.js';
-import { type DataIdMap, type DataIdStore, dataIdsFromJson, dataIdsToJson } from './data/ids.js';
-import type { KnownMembers, MemberLookup, MembersState } from './known-members.js';
+import type { Clock } from '../clock.ts';
+import { ClusterError, hasCode, messageOf } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import { formatHexId, type MemberId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { PeerNetwork } from '../peers/network.ts';
+import { type DataIdMap, type DataIdStore, dataIdsFromJson, dataIdsToJson } from './data/ids.ts';
+import type { KnownMembers, MemberLookup, MembersState } from './known-members.ts';
 
 const topic = 'introduction';
 const againMsMin = 10;

@@ -1,16 +1,16 @@
 // The leader revokes roles at their end dates. It appends the commands that an administrator would send, so
 // applying them needs no clock.
 
-import { decodeCommand, encodeCommand, type ProposalId } from '../apply/command.js';
-import type { Auth } from '../auth/auth.js';
-import { rootUserName } from '../auth/changes.js';
-import type { Cancel, Clock } from '../clock.js';
-import type { Driver } from '../driver/driver.js';
-import type { Logger } from '../logger.js';
-import type { Action } from '../operations/action.js';
-import type { EndDate } from '../operations/end-dates.js';
-import type { Entry } from '../raft/types.js';
-import type { ClusterTime } from './cluster-time.js';
+import { decodeCommand, encodeCommand, type ProposalId } from '../apply/command.ts';
+import type { Auth } from '../auth/auth.ts';
+import { rootUserName } from '../auth/changes.ts';
+import type { Cancel, Clock } from '../clock.ts';
+import type { Driver } from '../driver/driver.ts';
+import type { Logger } from '../logger.ts';
+import type { Action } from '../operations/action.ts';
+import type { EndDate } from '../operations/end-dates.ts';
+import type { Entry } from '../raft/types.ts';
+import type { ClusterTime } from './cluster-time.ts';
 
 interface ExpiryParts {
   readonly auth: Pick<Auth, 'endDates' | 'revision' | 'user'>;

@@ -1,16 +1,16 @@
-import type { Clock } from '../clock.js';
-import type { MemberConfig } from '../config/index.js';
-import type { Disk } from '../disk.js';
-import { ClusterError } from '../errors.js';
-import { Log } from '../log/log.js';
-import { initialClusterId, initialMembers } from '../members/members.js';
-import { formatHexId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { TlsMaterial } from '../tls/material.js';
-import { checkDataDirMember, type DataDir, decodeIdentity, type MemberIdentity } from './data/folder.js';
-import { recoverClusterToken } from './migrations/cluster-token.js';
-import { fetchMembers, type KnownCluster } from './peer-pages.js';
-import { effectiveClusterToken, readRestoreId } from './restore/mark.js';
+import type { Clock } from '../clock.ts';
+import type { MemberConfig } from '../config/index.ts';
+import type { Disk } from '../disk.ts';
+import { ClusterError } from '../errors.ts';
+import { Log } from '../log/log.ts';
+import { initialClusterId, initialMembers } from '../members/members.ts';
+import { formatHexId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { TlsMaterial } from '../tls/material.ts';
+import { checkDataDirMember, type DataDir, decodeIdentity, type MemberIdentity } from './data/folder.ts';
+import { recoverClusterToken } from './migrations/cluster-token.ts';
+import { fetchMembers, type KnownCluster } from './peer-pages.ts';
+import { effectiveClusterToken, readRestoreId } from './restore/mark.ts';
 
 interface Origin {
   readonly identity: MemberIdentity;

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import * as z from 'zod';
-import { checkAccessDeclaration } from '../auth/declaration.js';
-import { ClusterError } from '../errors.js';
-import { fileProblem, readErrorMessages } from '../given-files.js';
-import type { AccessDeclaration } from '../operations/action.js';
+import { checkAccessDeclaration } from '../auth/declaration.ts';
+import { ClusterError } from '../errors.ts';
+import { fileProblem, readErrorMessages } from '../given-files.ts';
+import type { AccessDeclaration } from '../operations/action.ts';
 
 /** The largest access file, which is enough for a million users. */
 const maxBytes = 256 * 1024 ** 2;

@@ -1,6 +1,6 @@
-import type { Revision } from '../numbers.js';
-import { Kv, type KvOptions } from '../store/index.js';
-import type { TableSource } from '../tables.js';
+import type { Revision } from '../numbers.ts';
+import { Kv, type KvOptions } from '../store/index.ts';
+import type { TableSource } from '../tables.ts';
 
 /** Always refers to the current Kv, which changes when a snapshot is installed. */
 export class KvProxy {

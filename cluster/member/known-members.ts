@@ -1,8 +1,8 @@
-import type { Clock } from '../clock.js';
-import type { Members } from '../members/members.js';
-import type { Index, MemberId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { Peer, PeerNetwork } from '../peers/network.js';
+import type { Clock } from '../clock.ts';
+import type { Members } from '../members/members.ts';
+import type { Index, MemberId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { Peer, PeerNetwork } from '../peers/network.ts';
 
 export type MemberLookup = (known: readonly Member[]) => Promise<readonly Member[]>;
 

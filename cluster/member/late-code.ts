@@ -3,7 +3,7 @@
  * delete their files while the member runs.
  */
 export async function preloadLazyModules(): Promise<void> {
-  await Promise.all([import('../api/http/gateway.js'), import('../api/metrics/registry.js')]);
+  await Promise.all([import('../api/http/gateway.ts'), import('../api/metrics/registry.ts')]);
   // Loaded last, so that its native library in /proc shows that preloading is complete.
   await import('bcrypt');
 }

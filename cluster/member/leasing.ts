@@ -1,9 +1,9 @@
-import { PermissionChecker } from '../apply/permissions.js';
-import type { Consensus } from '../consensus.js';
-import { type LeaseDeadlines, LeaseKeeper, Lessor } from '../lease/index.js';
-import type { LeaseMetrics } from '../metrics.js';
-import type { ReplicaOptions } from './replica-options.js';
-import type { MemberState } from './state.js';
+import { PermissionChecker } from '../apply/permissions.ts';
+import type { Consensus } from '../consensus.ts';
+import { type LeaseDeadlines, LeaseKeeper, Lessor } from '../lease/index.ts';
+import type { LeaseMetrics } from '../metrics.ts';
+import type { ReplicaOptions } from './replica-options.ts';
+import type { MemberState } from './state.ts';
 
 interface LeasingParts extends Pick<ReplicaOptions, 'network' | 'clock' | 'logger' | 'electionMs'> {
   readonly state: MemberState;

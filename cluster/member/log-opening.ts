@@ -1,12 +1,12 @@
-import { encodeCommand } from '../apply/command.js';
-import type { Disk } from '../disk.js';
-import { ClusterError } from '../errors.js';
-import { Log } from '../log/log.js';
-import { index, type MemberId, term } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { Membership } from '../raft/types.js';
-import { checkIdentity, type DataDir, encodeIdentity, type MemberIdentity } from './data/folder.js';
-import type { MemberState } from './state.js';
+import { encodeCommand } from '../apply/command.ts';
+import type { Disk } from '../disk.ts';
+import { ClusterError } from '../errors.ts';
+import { Log } from '../log/log.ts';
+import { index, type MemberId, term } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { Membership } from '../raft/types.ts';
+import { checkIdentity, type DataDir, encodeIdentity, type MemberIdentity } from './data/folder.ts';
+import type { MemberState } from './state.ts';
 
 interface OpenedLog {
   readonly log: Log;

@@ -1,39 +1,39 @@
-import type { Address } from '../address.js';
-import { DeniedRequests } from '../api/denied.js';
-import { transferLeadershipFrom } from '../api/services/cluster.js';
-import type { ApiState, ReconfigurationPolicy } from '../api/state.js';
-import { etcdVersion } from '../api/version.js';
-import { PermissionChecker } from '../apply/permissions.js';
-import { Authenticator } from '../auth/authenticator.js';
-import type { SignedTokenProvider } from '../auth/jwt-options.js';
-import { PasswordHasher } from '../auth/passwords.js';
-import { SimpleTokenStore } from '../auth/tokens.js';
-import { systemClock } from '../clock.js';
-import { implementedFeatureGates, type MemberConfig } from '../config/index.js';
-import { ClusterError } from '../errors.js';
-import type { ListenerOptions } from '../listener/listener.js';
-import { instrumentDisk, nodeDisk } from '../log/node-disk.js';
-import type { Logger } from '../logger.js';
-import { AutoCompactor } from '../maintenance/index.js';
-import { Metrics } from '../metrics.js';
-import type { AccessDeclaration } from '../operations/action.js';
-import { type PeerNetworkOptions, TcpPeerNetwork } from '../peers/peer-network.js';
-import { TlsMaterial } from '../tls/material.js';
-import type { TlsFiles } from '../tls/pair.js';
-import type { TlsProtocol } from '../tls/protocol.js';
-import { serveClients, serveProbes } from './client-ports.js';
-import { CleanupStack } from './closing.js';
-import { CorruptionMonitor } from './corruption-checks.js';
-import { checkForEtcdData, createDataDir, dataDir, type MemberIdentity } from './data/folder.js';
-import { FolderLock } from './data/lock.js';
-import { resolveMemberIdentity } from './identity.js';
-import { AuditLog } from './logs/audit-log.js';
-import { proposeUntilApplied } from './own-proposals.js';
-import { fetchLeader, fetchMembersFromAnyPeer, type PeerHttpState, peerHandler } from './peer-pages.js';
-import { createReconfigurationPolicy } from './reconfiguration.js';
-import { withReplaceHint } from './replace-hint.js';
-import { Replica } from './replica.js';
-import { startupLogFields } from './start-fields.js';
+import type { Address } from '../address.ts';
+import { DeniedRequests } from '../api/denied.ts';
+import { transferLeadershipFrom } from '../api/services/cluster.ts';
+import type { ApiState, ReconfigurationPolicy } from '../api/state.ts';
+import { etcdVersion } from '../api/version.ts';
+import { PermissionChecker } from '../apply/permissions.ts';
+import { Authenticator } from '../auth/authenticator.ts';
+import type { SignedTokenProvider } from '../auth/jwt-options.ts';
+import { PasswordHasher } from '../auth/passwords.ts';
+import { SimpleTokenStore } from '../auth/tokens.ts';
+import { systemClock } from '../clock.ts';
+import { implementedFeatureGates, type MemberConfig } from '../config/index.ts';
+import { ClusterError } from '../errors.ts';
+import type { ListenerOptions } from '../listener/listener.ts';
+import { instrumentDisk, nodeDisk } from '../log/node-disk.ts';
+import type { Logger } from '../logger.ts';
+import { AutoCompactor } from '../maintenance/index.ts';
+import { Metrics } from '../metrics.ts';
+import type { AccessDeclaration } from '../operations/action.ts';
+import { type PeerNetworkOptions, TcpPeerNetwork } from '../peers/peer-network.ts';
+import { TlsMaterial } from '../tls/material.ts';
+import type { TlsFiles } from '../tls/pair.ts';
+import type { TlsProtocol } from '../tls/protocol.ts';
+import { serveClients, serveProbes } from './client-ports.ts';
+import { CleanupStack } from './closing.ts';
+import { CorruptionMonitor } from './corruption-checks.ts';
+import { checkForEtcdData, createDataDir, dataDir, type MemberIdentity } from './data/folder.ts';
+import { FolderLock } from './data/lock.ts';
+import { resolveMemberIdentity } from './identity.ts';
+import { AuditLog } from './logs/audit-log.ts';
+import { proposeUntilApplied } from './own-proposals.ts';
+import { fetchLeader, fetchMembersFromAnyPeer, type PeerHttpState, peerHandler } from './peer-pages.ts';
+import { createReconfigurationPolicy } from './reconfiguration.ts';
+import { withReplaceHint } from './replace-hint.ts';
+import { Replica } from './replica.ts';
+import { startupLogFields } from './start-fields.ts';
 
 export interface MemberOptions {
   readonly config: MemberConfig;
@@ -243,7 +243,7 @@ export class Member implements AsyncDisposable {
   async #initialAccess(): Promise<AccessDeclaration | undefined> {
     const { initialAccessFile } = this.#options.config;
     if (initialAccessFile === undefined) return undefined;
-    const { readInitialAccess } = await import('./initial-access.js');
+    const { readInitialAccess } = await import('./initial-access.ts');
     return readInitialAccess(initialAccessFile);
   }
 
@@ -251,7 +251,7 @@ export class Member implements AsyncDisposable {
   async #jwtTokens(): Promise<SignedTokenProvider | undefined> {
     const { authToken } = this.#options.config;
     if (authToken.kind === 'simple') return undefined;
-    const { JwtTokens } = await import('../auth/jwt.js');
+    const { JwtTokens } = await import('../auth/jwt.ts');
     return JwtTokens.open(authToken, Date.now);
   }
 

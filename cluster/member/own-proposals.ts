@@ -1,8 +1,8 @@
-import type { Clock } from '../clock.js';
-import type { Consensus } from '../consensus.js';
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
-import type { Logger } from '../logger.js';
-import type { Action } from '../operations/action.js';
+import type { Clock } from '../clock.ts';
+import type { Consensus } from '../consensus.ts';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import type { Action } from '../operations/action.ts';
 
 interface OwnProposalParts {
   readonly consensus: Consensus;

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage, type RequestListener } from 'node:http';
 import { connect as connectPlain, type Socket } from 'node:net';
-import { parseAddress } from '../address.js';
-import { etcdVersions } from '../api/version.js';
-import { ClusterError, messageOf } from '../errors.js';
-import { type ClusterId, clusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { RaftStatus } from '../raft/types.js';
-import type { TlsMaterial } from '../tls/material.js';
+import { parseAddress } from '../address.ts';
+import { etcdVersions } from '../api/version.ts';
+import { ClusterError, messageOf } from '../errors.ts';
+import { type ClusterId, clusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { RaftStatus } from '../raft/types.ts';
+import type { TlsMaterial } from '../tls/material.ts';
 
 // HTTP/1.1 endpoints for other members, on the peer port, which requires a member certificate.
 

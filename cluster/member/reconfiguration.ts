@@ -1,10 +1,10 @@
-import type { ReconfigurationPolicy } from '../api/state.js';
-import { ClusterError } from '../errors.js';
-import type { Logger } from '../logger.js';
-import { formatHexId, type MemberId } from '../numbers.js';
-import type { TlsMaterial } from '../tls/material.js';
-import { fetchLearnerReadiness, type LearnerReadiness } from './peer-pages.js';
-import type { Replica } from './replica.js';
+import type { ReconfigurationPolicy } from '../api/state.ts';
+import { ClusterError } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import { formatHexId, type MemberId } from '../numbers.ts';
+import type { TlsMaterial } from '../tls/material.ts';
+import { fetchLearnerReadiness, type LearnerReadiness } from './peer-pages.ts';
+import type { Replica } from './replica.ts';
 
 interface ReconfigurationOptions {
   readonly replica: Replica;

@@ -1,8 +1,8 @@
-import type { Cancel, Clock } from '../clock.js';
-import { ClusterError } from '../errors.js';
-import { formatHexId, type MemberId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { MemberIdentity } from './data/folder.js';
+import type { Cancel, Clock } from '../clock.ts';
+import { ClusterError } from '../errors.ts';
+import { formatHexId, type MemberId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { MemberIdentity } from './data/folder.ts';
 
 export const memberRemovedError = ({ name, memberId }: MemberIdentity): ClusterError =>
   new ClusterError('member-removed', `this member, ${name} (${formatHexId(memberId)}), was removed from the cluster`, {

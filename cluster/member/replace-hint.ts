@@ -1,5 +1,5 @@
-import type { MemberConfig } from '../config/index.js';
-import { ClusterError, type ClusterErrorCode } from '../errors.js';
+import type { MemberConfig } from '../config/index.ts';
+import { ClusterError, type ClusterErrorCode } from '../errors.ts';
 
 const damages: ReadonlySet<ClusterErrorCode> = new Set<ClusterErrorCode>(['store-damaged', 'log-damaged', 'corrupt']);
 

@@ -1,21 +1,21 @@
-import type { SimpleTokenStore } from '../auth/tokens.js';
-import type { Clock } from '../clock.js';
-import type { Disk } from '../disk.js';
-import type { DriverOptions } from '../driver/parts.js';
-import type { ConsensusLimits } from '../driver/raft-consensus.js';
-import type { ClusterError } from '../errors.js';
-import { defaultMaxLogBytes } from '../log/limits.js';
-import type { Log } from '../log/log.js';
-import type { Logger } from '../logger.js';
-import type { Metrics } from '../metrics.js';
-import type { AccessDeclaration, Member } from '../operations/action.js';
-import { defaultWindowBytes } from '../peers/limits.js';
-import type { PeerNetwork } from '../peers/network.js';
-import { Raft } from '../raft/raft.js';
-import type { CompactionPace } from './compactor.js';
-import type { DataDir, MemberIdentity } from './data/folder.js';
-import type { MemberLookup } from './known-members.js';
-import type { MemberState } from './state.js';
+import type { SimpleTokenStore } from '../auth/tokens.ts';
+import type { Clock } from '../clock.ts';
+import type { Disk } from '../disk.ts';
+import type { DriverOptions } from '../driver/parts.ts';
+import type { ConsensusLimits } from '../driver/raft-consensus.ts';
+import type { ClusterError } from '../errors.ts';
+import { defaultMaxLogBytes } from '../log/limits.ts';
+import type { Log } from '../log/log.ts';
+import type { Logger } from '../logger.ts';
+import type { Metrics } from '../metrics.ts';
+import type { AccessDeclaration, Member } from '../operations/action.ts';
+import { defaultWindowBytes } from '../peers/limits.ts';
+import type { PeerNetwork } from '../peers/network.ts';
+import { Raft } from '../raft/raft.ts';
+import type { CompactionPace } from './compactor.ts';
+import type { DataDir, MemberIdentity } from './data/folder.ts';
+import type { MemberLookup } from './known-members.ts';
+import type { MemberState } from './state.ts';
 
 // Options and default settings of a replica.
 

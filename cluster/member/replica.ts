@@ -1,45 +1,45 @@
 import { join } from 'node:path';
-import type { ApplyResult } from '../apply/applier.js';
-import type { Cancel } from '../clock.js';
-import { Driver } from '../driver/driver.js';
-import type { Leadership } from '../driver/parts.js';
-import { RaftConsensus } from '../driver/raft-consensus.js';
-import { LinearizableReads } from '../driver/reads.js';
-import { SnapshotFiles } from '../driver/snapshots.js';
-import { ClusterError, hasCode } from '../errors.js';
-import { LeaseDeadlines, type LeaseKeeper, type Lessor } from '../lease/index.js';
-import { Log } from '../log/log.js';
-import { Maintenance } from '../maintenance/index.js';
-import { Metrics } from '../metrics.js';
-import { formatHexId, type MemberId, noMember } from '../numbers.js';
-import { PendingProposals } from '../proposals.js';
-import { ClusterTime } from './cluster-time.js';
-import { Compactor } from './compactor.js';
-import { decodeIdentity } from './data/folder.js';
-import { DataIdStore, newDataId } from './data/ids.js';
-import { DataIdCheck } from './data-id-check.js';
-import { GrantExpiry } from './grant-expiry.js';
-import { KnownMembers } from './known-members.js';
-import { createLeaseServices } from './leasing.js';
+import type { ApplyResult } from '../apply/applier.ts';
+import type { Cancel } from '../clock.ts';
+import { Driver } from '../driver/driver.ts';
+import type { Leadership } from '../driver/parts.ts';
+import { RaftConsensus } from '../driver/raft-consensus.ts';
+import { LinearizableReads } from '../driver/reads.ts';
+import { SnapshotFiles } from '../driver/snapshots.ts';
+import { ClusterError, hasCode } from '../errors.ts';
+import { LeaseDeadlines, type LeaseKeeper, type Lessor } from '../lease/index.ts';
+import { Log } from '../log/log.ts';
+import { Maintenance } from '../maintenance/index.ts';
+import { Metrics } from '../metrics.ts';
+import { formatHexId, type MemberId, noMember } from '../numbers.ts';
+import { PendingProposals } from '../proposals.ts';
+import { ClusterTime } from './cluster-time.ts';
+import { Compactor } from './compactor.ts';
+import { decodeIdentity } from './data/folder.ts';
+import { DataIdStore, newDataId } from './data/ids.ts';
+import { DataIdCheck } from './data-id-check.ts';
+import { GrantExpiry } from './grant-expiry.ts';
+import { KnownMembers } from './known-members.ts';
+import { createLeaseServices } from './leasing.ts';
 import {
   checkLogCoversApplied,
   forceNewCluster,
   openLog,
   rejectForceIfLeaderExists,
   restoreInitialMembers,
-} from './log-opening.js';
-import { createSlowApplyLogger } from './logs/slow-applies.js';
-import { proposeUntilApplied } from './own-proposals.js';
-import { type LearnerReadiness, learnerReadiness } from './peer-pages.js';
-import { memberRemovedError, RemovalDetector } from './removal.js';
+} from './log-opening.ts';
+import { createSlowApplyLogger } from './logs/slow-applies.ts';
+import { proposeUntilApplied } from './own-proposals.ts';
+import { type LearnerReadiness, learnerReadiness } from './peer-pages.ts';
+import { memberRemovedError, RemovalDetector } from './removal.ts';
 import {
   consensusLimits,
   createRaft,
   driverOptions,
   type ReplicaOptions,
   randomCounterStart,
-} from './replica-options.js';
-import { MemberState } from './state.js';
+} from './replica-options.ts';
+import { MemberState } from './state.ts';
 
 /** Interval at which the first member of a new cluster campaigns until there is a leader. */
 const firstCampaignMs = 20;

@@ -1,5 +1,5 @@
-import type { Address } from '../address.js';
-import type { MemberConfig } from '../config/index.js';
+import type { Address } from '../address.ts';
+import type { MemberConfig } from '../config/index.ts';
 
 const texts = (addresses: readonly Address[]): readonly string[] => addresses.map(({ text }) => text);
 

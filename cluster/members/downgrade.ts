@@ -1,5 +1,5 @@
-import type { MaintenanceOperation } from '../operations/action.js';
-import type { Table, TableSource } from '../tables.js';
+import type { MaintenanceOperation } from '../operations/action.ts';
+import type { Table, TableSource } from '../tables.ts';
 
 const key = Buffer.from('downgrade');
 

@@ -1,11 +1,11 @@
 import { createHash } from 'node:crypto';
-import { encodeUint64 } from '../bytes.js';
-import { type ClusterId, clusterId, type Index, index, type MemberId, memberId } from '../numbers.js';
-import type { Action, Member, MemberChange } from '../operations/action.js';
-import type { Membership } from '../raft/types.js';
-import type { Table, TableSource } from '../tables.js';
-import { decodeMember, decodeMemberKey, encodeMember, MembershipHistory, membershipOf } from './memberships.js';
-import { applyMemberChange, requireMember } from './reconfiguration.js';
+import { encodeUint64 } from '../bytes.ts';
+import { type ClusterId, clusterId, type Index, index, type MemberId, memberId } from '../numbers.ts';
+import type { Action, Member, MemberChange } from '../operations/action.ts';
+import type { Membership } from '../raft/types.ts';
+import type { Table, TableSource } from '../tables.ts';
+import { decodeMember, decodeMemberKey, encodeMember, MembershipHistory, membershipOf } from './memberships.ts';
+import { applyMemberChange, requireMember } from './reconfiguration.ts';
 
 export type MemberAttributes = Extract<Action, { kind: 'member-attributes' }>;
 

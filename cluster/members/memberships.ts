@@ -1,9 +1,9 @@
-import { encodeUint64 } from '../bytes.js';
-import { type Index, type MemberId, memberId } from '../numbers.js';
-import type { Member } from '../operations/action.js';
-import type { Membership } from '../raft/types.js';
-import type { Table, TableSource } from '../tables.js';
-import { bigIntToLong, int64ToBigInt, type ProtoInt64, toMemberId } from '../wire/fields.js';
+import { encodeUint64 } from '../bytes.ts';
+import { type Index, type MemberId, memberId } from '../numbers.ts';
+import type { Member } from '../operations/action.ts';
+import type { Membership } from '../raft/types.ts';
+import type { Table, TableSource } from '../tables.ts';
+import { bigIntToLong, int64ToBigInt, type ProtoInt64, toMemberId } from '../wire/fields.ts';
 import { etcdserverpb, quorate } from '../wire/generated/messages.js';
 
 export function membershipOf(members: readonly Member[]): Membership {

@@ -1,6 +1,6 @@
-import { ClusterError } from '../errors.js';
-import { formatHexId, type MemberId } from '../numbers.js';
-import type { Member, MemberChange } from '../operations/action.js';
+import { ClusterError } from '../errors.ts';
+import { formatHexId, type MemberId } from '../numbers.ts';
+import type { Member, MemberChange } from '../operations/action.ts';
 
 // The checks that etcd makes on membership changes, based on the member list alone. All throw ClusterError.
 

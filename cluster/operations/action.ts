@@ -1,5 +1,5 @@
-import type { AuthRevision, LeaseId, MemberId, Revision, Term } from '../numbers.js';
-import type { DeleteRange, DeleteRangeResult, KeyRange, Put, PutResult, Txn, TxnResult } from './kv.js';
+import type { AuthRevision, LeaseId, MemberId, Revision, Term } from '../numbers.ts';
+import type { DeleteRange, DeleteRangeResult, KeyRange, Put, PutResult, Txn, TxnResult } from './kv.ts';
 
 /** Everything that can be proposed and applied through the log. */
 export type Action =

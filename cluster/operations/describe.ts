@@ -1,5 +1,5 @@
-import type { Action } from './action.js';
-import type { KeyRange, Operation, Range, Txn } from './kv.js';
+import type { Action } from './action.ts';
+import type { KeyRange, Operation, Range, Txn } from './kv.ts';
 
 // Describes requests for logs: keys and sizes in etcd's notation, never values, passwords or anything derived from
 // them.

@@ -1,5 +1,5 @@
-import { keyToLatin1 } from '../bytes.js';
-import type { KeyRange } from './kv.js';
+import { keyToLatin1 } from '../bytes.ts';
+import type { KeyRange } from './kv.ts';
 
 // Sets of keys as sorted intervals, for permissions and for the keys that a transaction writes.
 

@@ -10,7 +10,7 @@ import {
   type Revision,
   revision,
   type Term,
-} from '../numbers.js';
+} from '../numbers.ts';
 
 export interface KeyRange {
   readonly key: Uint8Array;

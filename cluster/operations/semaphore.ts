@@ -1,4 +1,4 @@
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 /**
  * A caller that can be cancelled. Its signal is read only if it has to wait, because calls create signals on demand.

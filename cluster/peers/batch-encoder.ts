@@ -1,5 +1,5 @@
-import type { Message } from '../raft/types.js';
-import { encodeBatch } from './codec.js';
+import type { Message } from '../raft/types.ts';
+import { encodeBatch } from './codec.ts';
 
 /**
  * Encodes appends once for all followers that get the same appends. This works because the bytes name neither sender

@@ -1,12 +1,12 @@
 // Encodes and decodes raft messages. Encoding allocates only the buffer that is sent. Decoding
 // copies nothing: the data are views into the received buffer.
 
-import { ClusterError } from '../errors.js';
-import { type Index, index, type MemberId, type Term, term } from '../numbers.js';
-import type { Entry, EntryKind, Message, SnapshotMetadata } from '../raft/types.js';
-import { bigIntToLong, int64ToNumber, type ProtoInt64, toMemberId } from '../wire/fields.js';
+import { ClusterError } from '../errors.ts';
+import { type Index, index, type MemberId, type Term, term } from '../numbers.ts';
+import type { Entry, EntryKind, Message, SnapshotMetadata } from '../raft/types.ts';
+import { bigIntToLong, int64ToNumber, type ProtoInt64, toMemberId } from '../wire/fields.ts';
 import { quorate } from '../wire/generated/messages.js';
-import { encodeWithSharedWriter } from '../wire/shared-writer.js';
+import { encodeWithSharedWriter } from '../wire/shared-writer.ts';
 
 type Fields = quorate.PeerMessage.$Properties;
 

@@ -1,11 +1,11 @@
 import type { X509Certificate } from 'node:crypto';
 import { type IncomingHttpHeaders, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
 import { isIP, type Socket } from 'node:net';
-import { parseAddress } from '../address.js';
-import { ClusterError, messageOf, parseErrorCode } from '../errors.js';
-import { type ClusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.js';
-import { type AllowedNames, type CertificateRules, commonNameOf, hasAllowedName } from '../tls/certificate-rules.js';
-import type { Peer } from './network.js';
+import { parseAddress } from '../address.ts';
+import { ClusterError, messageOf, parseErrorCode } from '../errors.ts';
+import { type ClusterId, formatHexId, type MemberId, memberId, parseHexId } from '../numbers.ts';
+import { type AllowedNames, type CertificateRules, commonNameOf, hasAllowedName } from '../tls/certificate-rules.ts';
+import type { Peer } from './network.ts';
 
 export interface PeerIdentity {
   readonly clusterId: ClusterId;

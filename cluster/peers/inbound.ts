@@ -2,11 +2,11 @@ import type { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
-import { remoteAddressOf } from '../address.js';
-import { ClusterError, hasCode } from '../errors.js';
-import { type Logger, RateLimitedLog } from '../logger.js';
-import type { MemberId } from '../numbers.js';
-import { peerCertificateOf } from '../tls/certificate-id.js';
+import { remoteAddressOf } from '../address.ts';
+import { ClusterError, hasCode } from '../errors.ts';
+import { type Logger, RateLimitedLog } from '../logger.ts';
+import type { MemberId } from '../numbers.ts';
+import { peerCertificateOf } from '../tls/certificate-id.ts';
 import {
   acceptUpgrade,
   authenticatePeer,
@@ -15,11 +15,11 @@ import {
   type PeerIdentity,
   peerFromHeaders,
   rejectUpgrade,
-} from './handshake.js';
-import type { PeerLimits } from './limits.js';
-import { isSamePeerNowNamed, type Peer } from './network.js';
-import { messagesPath } from './peer-link.js';
-import { PeerStream } from './peer-stream.js';
+} from './handshake.ts';
+import type { PeerLimits } from './limits.ts';
+import { isSamePeerNowNamed, type Peer } from './network.ts';
+import { messagesPath } from './peer-link.ts';
+import { PeerStream } from './peer-stream.ts';
 
 interface InboundOptions {
   readonly identity: PeerIdentity;

@@ -1,5 +1,5 @@
-import type { Message } from '../raft/types.js';
-import { bytesOfMessage } from './codec.js';
+import type { Message } from '../raft/types.ts';
+import { bytesOfMessage } from './codec.ts';
 
 export interface PeerLimits {
   /** The time limit for connecting, the TLS handshake and opening a stream. */

@@ -1,6 +1,6 @@
-import type { ByteSource } from '../byte-source.js';
-import type { MemberId } from '../numbers.js';
-import type { Message, SnapshotMetadata } from '../raft/types.js';
+import type { ByteSource } from '../byte-source.ts';
+import type { MemberId } from '../numbers.ts';
+import type { Message, SnapshotMetadata } from '../raft/types.ts';
 
 /** A member as the network knows it: its URLs, and the name that its certificate must have. */
 export interface Peer {

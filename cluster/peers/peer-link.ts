@@ -1,13 +1,13 @@
-import { ClusterError, type ClusterErrorCode, hasCode } from '../errors.js';
-import { type Logger, RateLimitedLog } from '../logger.js';
-import { PeerMetrics } from '../metrics.js';
-import { formatHexId } from '../numbers.js';
-import type { Message } from '../raft/types.js';
-import { BatchEncoder } from './batch-encoder.js';
-import { type DialOptions, dial, dialAny } from './dial.js';
-import { SendQueue } from './limits.js';
-import type { Peer } from './network.js';
-import type { PeerStream } from './peer-stream.js';
+import { ClusterError, type ClusterErrorCode, hasCode } from '../errors.ts';
+import { type Logger, RateLimitedLog } from '../logger.ts';
+import { PeerMetrics } from '../metrics.ts';
+import { formatHexId } from '../numbers.ts';
+import type { Message } from '../raft/types.ts';
+import { BatchEncoder } from './batch-encoder.ts';
+import { type DialOptions, dial, dialAny } from './dial.ts';
+import { SendQueue } from './limits.ts';
+import type { Peer } from './network.ts';
+import type { PeerStream } from './peer-stream.ts';
 
 export const messagesPath = '/quorate.Peer/Messages';
 

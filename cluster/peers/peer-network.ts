@@ -1,32 +1,32 @@
 import { rm } from 'node:fs/promises';
 import type { RequestListener } from 'node:http';
-import type { Address } from '../address.js';
-import type { ByteSource } from '../byte-source.js';
-import { ClusterError } from '../errors.js';
-import { Listener } from '../listener/listener.js';
-import type { Logger } from '../logger.js';
-import { Metrics } from '../metrics.js';
-import type { MemberId } from '../numbers.js';
-import type { Message, SnapshotMetadata } from '../raft/types.js';
-import { TlsAdmissionControl } from '../tls/admission.js';
-import type { TlsMaterial } from '../tls/material.js';
-import { BatchEncoder } from './batch-encoder.js';
-import { decodeBatch } from './codec.js';
-import type { DialOptions } from './dial.js';
-import type { PeerIdentity } from './handshake.js';
-import { InboundStreams } from './inbound.js';
-import { defaultLimits, type PeerLimits } from './limits.js';
+import type { Address } from '../address.ts';
+import type { ByteSource } from '../byte-source.ts';
+import { ClusterError } from '../errors.ts';
+import { Listener } from '../listener/listener.ts';
+import type { Logger } from '../logger.ts';
+import { Metrics } from '../metrics.ts';
+import type { MemberId } from '../numbers.ts';
+import type { Message, SnapshotMetadata } from '../raft/types.ts';
+import { TlsAdmissionControl } from '../tls/admission.ts';
+import type { TlsMaterial } from '../tls/material.ts';
+import { BatchEncoder } from './batch-encoder.ts';
+import { decodeBatch } from './codec.ts';
+import type { DialOptions } from './dial.ts';
+import type { PeerIdentity } from './handshake.ts';
+import { InboundStreams } from './inbound.ts';
+import { defaultLimits, type PeerLimits } from './limits.ts';
 import {
   isSamePeerNowNamed,
   type OnSnapshotProgress,
   type Peer,
   type PeerNetwork,
   type RpcHandler,
-} from './network.js';
-import { messagesPath, PeerLink } from './peer-link.js';
-import type { PeerStream } from './peer-stream.js';
-import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './rpc.js';
-import { receiveSnapshot, removeStaleSnapshots, sendSnapshot, snapshotPath } from './snapshots.js';
+} from './network.ts';
+import { messagesPath, PeerLink } from './peer-link.ts';
+import type { PeerStream } from './peer-stream.ts';
+import { encodeRpcError, encodeRpcResponse, RpcClient, rpcPath, serveRpc } from './rpc.ts';
+import { receiveSnapshot, removeStaleSnapshots, sendSnapshot, snapshotPath } from './snapshots.ts';
 
 export interface PeerNetworkOptions extends PeerIdentity {
   readonly listen: readonly Address[];

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
-import { ClusterError } from '../errors.js';
-import { FrameReader, frameHeaderBytes, writeFrame } from '../wire/grpc-frames.js';
-import type { PeerLimits } from './limits.js';
+import { ClusterError } from '../errors.ts';
+import { FrameReader, frameHeaderBytes, writeFrame } from '../wire/grpc-frames.ts';
+import type { PeerLimits } from './limits.ts';
 
 /** The side that opened the connection sends pings; the other side returns them. */
 export type ConnectionSide = 'dialled' | 'accepted';

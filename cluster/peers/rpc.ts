@@ -1,10 +1,10 @@
-import { ClusterError, messageOf } from '../errors.js';
-import { int64ToNumber } from '../wire/fields.js';
+import { ClusterError, messageOf } from '../errors.ts';
+import { int64ToNumber } from '../wire/fields.ts';
 import { quorate } from '../wire/generated/messages.js';
-import { type DialOptions, dialAny } from './dial.js';
-import { errorCodeOf, errorFromCode } from './handshake.js';
-import type { Peer, RpcHandler } from './network.js';
-import type { PeerStream } from './peer-stream.js';
+import { type DialOptions, dialAny } from './dial.ts';
+import { errorCodeOf, errorFromCode } from './handshake.ts';
+import type { Peer, RpcHandler } from './network.ts';
+import type { PeerStream } from './peer-stream.ts';
 
 export const rpcPath = '/quorate.Peer/Questions';
 

@@ -1,9 +1,9 @@
 import { strict as assert } from 'node:assert';
-import { type Index, index } from '../numbers.js';
-import { Inflights } from './progress.js';
-import type { RaftLog } from './raft-log.js';
-import { entriesBytes } from './replication.js';
-import type { Entry } from './types.js';
+import { type Index, index } from '../numbers.ts';
+import { Inflights } from './progress.ts';
+import type { RaftLog } from './raft-log.ts';
+import { entriesBytes } from './replication.ts';
+import type { Entry } from './types.ts';
 
 const nothing: readonly Entry[] = [];
 

@@ -1,6 +1,6 @@
-import { type MemberId, noMember, term } from '../numbers.js';
-import type { CampaignCause, ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
-import type { Message } from './types.js';
+import { type MemberId, noMember, term } from '../numbers.ts';
+import type { CampaignCause, ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.ts';
+import type { Message } from './types.ts';
 
 /**
  * Collects votes. A `pre-vote` asks whether this member would win, without changing the term; a `vote` starts a new

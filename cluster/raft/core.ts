@@ -1,9 +1,9 @@
 import { strict as assert } from 'node:assert';
-import { type Index, index, type MemberId, noMember, type Term } from '../numbers.js';
-import { Outbox } from './outbox.js';
-import { Quorum } from './quorum.js';
-import { RaftLog } from './raft-log.js';
-import type { HardState, LogView, Membership, Message, Role } from './types.js';
+import { type Index, index, type MemberId, noMember, type Term } from '../numbers.ts';
+import { Outbox } from './outbox.ts';
+import { Quorum } from './quorum.ts';
+import { RaftLog } from './raft-log.ts';
+import type { HardState, LogView, Membership, Message, Role } from './types.ts';
 
 export interface RaftOptions {
   readonly id: MemberId;

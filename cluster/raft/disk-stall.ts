@@ -1,5 +1,5 @@
-import { type Index, index } from '../numbers.js';
-import type { RaftCore } from './core.js';
+import { type Index, index } from '../numbers.ts';
+import type { RaftCore } from './core.ts';
 
 /**
  * How many times slower than the followers the leader's disk must be. An entry takes one or two syncs to become

@@ -1,7 +1,7 @@
-import { type Index, index, type MemberId, noMember, term } from '../numbers.js';
-import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
-import type { ForwardedReads } from './reads.js';
-import type { Entry, Message, SnapshotMetadata } from './types.js';
+import { type Index, index, type MemberId, noMember, term } from '../numbers.ts';
+import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.ts';
+import type { ForwardedReads } from './reads.ts';
+import type { Entry, Message, SnapshotMetadata } from './types.ts';
 
 type Append = Extract<Message, { kind: 'append' }>;
 type Commit = Extract<Message, { kind: 'commit' }>;

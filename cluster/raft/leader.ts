@@ -1,11 +1,11 @@
-import { type Index, index, type MemberId, noMember } from '../numbers.js';
-import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.js';
-import { DiskStallDetector } from './disk-stall.js';
-import { Inflights, type Progress } from './progress.js';
-import { ReadIndexQueue } from './reads.js';
-import { Replication } from './replication.js';
-import { LeadershipTransfer, MembershipChangeQueue } from './transfer.js';
-import type { EntryKind, FollowerProgress, Message } from './types.js';
+import { type Index, index, type MemberId, noMember } from '../numbers.ts';
+import type { ProposeResult, RaftCore, RoleBehaviour, RoleTransitions } from './core.ts';
+import { DiskStallDetector } from './disk-stall.ts';
+import { Inflights, type Progress } from './progress.ts';
+import { ReadIndexQueue } from './reads.ts';
+import { Replication } from './replication.ts';
+import { LeadershipTransfer, MembershipChangeQueue } from './transfer.ts';
+import type { EntryKind, FollowerProgress, Message } from './types.ts';
 
 const uncommittedBytesMaxDefault = 64 * 1024 * 1024;
 const noData = new Uint8Array();

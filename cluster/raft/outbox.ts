@@ -1,5 +1,5 @@
-import type { Index } from '../numbers.js';
-import type { Message, ReadState } from './types.js';
+import type { Index } from '../numbers.ts';
+import type { Message, ReadState } from './types.ts';
 
 const noMessages: readonly Message[] = [];
 const noReads: readonly ReadState[] = [];

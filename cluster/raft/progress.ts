@@ -1,5 +1,5 @@
-import { type Index, index } from '../numbers.js';
-import type { FollowerProgress } from './types.js';
+import { type Index, index } from '../numbers.ts';
+import type { FollowerProgress } from './types.ts';
 
 /** The share of the in-flight window that probes may use. It is small, because probes repeat the same entries. */
 const probeShare = 1 / 16;

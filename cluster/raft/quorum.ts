@@ -1,5 +1,5 @@
-import type { MemberId } from '../numbers.js';
-import type { Membership } from './types.js';
+import type { MemberId } from '../numbers.ts';
+import type { Membership } from './types.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 

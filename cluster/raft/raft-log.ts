@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
-import { type Index, index, type Term, term } from '../numbers.js';
-import type { Entry, LogView, SnapshotMetadata } from './types.js';
+import { type Index, index, type Term, term } from '../numbers.ts';
+import type { Entry, LogView, SnapshotMetadata } from './types.ts';
 
 const nothing: readonly Entry[] = [];
 

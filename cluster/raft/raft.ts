@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
-import { type Index, type MemberId, noMember, type Term, term as termOf } from '../numbers.js';
-import { ApplyQueue } from './applying.js';
-import { Candidate } from './candidate.js';
+import { type Index, type MemberId, noMember, type Term, term as termOf } from '../numbers.ts';
+import { ApplyQueue } from './applying.ts';
+import { Candidate } from './candidate.ts';
 import {
   type CampaignCause,
   type ProposeResult,
@@ -9,14 +9,14 @@ import {
   type RaftOptions,
   type RoleBehaviour,
   type RoleTransitions,
-} from './core.js';
-import { Follower } from './follower.js';
-import { Leader } from './leader.js';
-import { ForwardedReads } from './reads.js';
-import { handleVoteRequest, respondToStaleTerm } from './replies.js';
-import type { FollowerProgress, Membership, Message, RaftStatus, Ready, Role, SnapshotMetadata } from './types.js';
+} from './core.ts';
+import { Follower } from './follower.ts';
+import { Leader } from './leader.ts';
+import { ForwardedReads } from './reads.ts';
+import { handleVoteRequest, respondToStaleTerm } from './replies.ts';
+import type { FollowerProgress, Membership, Message, RaftStatus, Ready, Role, SnapshotMetadata } from './types.ts';
 
-export type { ProposeResult, RaftOptions } from './core.js';
+export type { ProposeResult, RaftOptions } from './core.ts';
 
 const unappliedBytesMaxDefault = 8 * 1024 * 1024;
 const noProgress: ReadonlyMap<MemberId, FollowerProgress> = new Map();

@@ -1,4 +1,4 @@
-import { type Index, index, type MemberId } from '../numbers.js';
+import { type Index, index, type MemberId } from '../numbers.ts';
 
 /** Further reads are refused while this many are waiting. */
 const maxWaiting = 16_384;

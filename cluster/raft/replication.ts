@@ -1,8 +1,8 @@
 import { strict as assert } from 'node:assert';
-import { type Index, index, type MemberId, type Term } from '../numbers.js';
-import type { RaftCore } from './core.js';
-import { Progress } from './progress.js';
-import type { Entry, Message } from './types.js';
+import { type Index, index, type MemberId, type Term } from '../numbers.ts';
+import type { RaftCore } from './core.ts';
+import { Progress } from './progress.ts';
+import type { Entry, Message } from './types.ts';
 
 type AppendReply = Extract<Message, { kind: 'append-reply' }>;
 

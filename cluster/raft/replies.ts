@@ -1,6 +1,6 @@
-import { noMember, term as termOf } from '../numbers.js';
-import type { RaftCore } from './core.js';
-import type { Message } from './types.js';
+import { noMember, term as termOf } from '../numbers.ts';
+import type { RaftCore } from './core.ts';
+import type { Message } from './types.ts';
 
 type VoteRequest = Extract<Message, { kind: 'vote' | 'pre-vote' }>;
 

@@ -1,5 +1,5 @@
 import { strict as assert } from 'node:assert';
-import { type Index, type MemberId, noMember } from '../numbers.js';
+import { type Index, type MemberId, noMember } from '../numbers.ts';
 
 /** A leadership transfer in progress (thesis 3.10); aborted after an election timeout. */
 export class LeadershipTransfer {

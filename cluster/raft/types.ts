@@ -1,4 +1,4 @@
-import type { Index, MemberId, Term } from '../numbers.js';
+import type { Index, MemberId, Term } from '../numbers.ts';
 
 // Types shared by raft, the log, the transport and the driver. For terms and rules see the Raft paper and thesis.
 

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 // Converts errors of LMDB and the file system into the store's errors.
 

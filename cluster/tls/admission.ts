@@ -1,8 +1,8 @@
 import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
-import { remoteAddressOf, remoteHostPort } from '../address.js';
-import type { Logger } from '../logger.js';
-import { turnBudget } from '../turn-budget.js';
+import { remoteAddressOf, remoteHostPort } from '../address.ts';
+import type { Logger } from '../logger.ts';
+import { turnBudget } from '../turn-budget.ts';
 import {
   type CertificateId,
   cachedPeerChain,
@@ -12,9 +12,9 @@ import {
   peerCertificateOf,
   profileOf,
   toCertificateId,
-} from './certificate-id.js';
-import { type CertificateRules, hasAllowedName, matchesRemoteAddress, systemResolver } from './certificate-rules.js';
-import type { TlsMaterial } from './material.js';
+} from './certificate-id.ts';
+import { type CertificateRules, hasAllowedName, matchesRemoteAddress, systemResolver } from './certificate-rules.ts';
+import type { TlsMaterial } from './material.ts';
 
 interface AdmissionOptions {
   readonly material: TlsMaterial;

@@ -1,7 +1,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import type { DetailedPeerCertificate, PeerCertificate, TLSSocket, Server as TlsServer } from 'node:tls';
-import { type DerValue, derItems, derObjectId, derSequence, derSerial, derTime, readDer } from './der.js';
-import { SignatureCache } from './signatures.js';
+import { type DerValue, derItems, derObjectId, derSequence, derSerial, derTime, readDer } from './der.ts';
+import { SignatureCache } from './signatures.ts';
 
 /** Identifies a certificate in revocation lists, and its CA across reissued CA certificates. */
 export interface CertificateId {

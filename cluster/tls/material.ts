@@ -2,11 +2,11 @@ import type { X509Certificate } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { connect, type SecureContext, type SecureContextOptions, type TLSSocket } from 'node:tls';
-import type { Address } from '../address.js';
-import { ClusterError } from '../errors.js';
-import type { Logger } from '../logger.js';
-import { readTlsPair, type TlsFiles, type TlsPair } from './pair.js';
-import { cipherMismatch, defaultTlsProtocol, type TlsProtocol } from './protocol.js';
+import type { Address } from '../address.ts';
+import { ClusterError } from '../errors.ts';
+import type { Logger } from '../logger.ts';
+import { readTlsPair, type TlsFiles, type TlsPair } from './pair.ts';
+import { cipherMismatch, defaultTlsProtocol, type TlsProtocol } from './protocol.ts';
 
 interface TlsMaterialOptions {
   readonly logger: Logger;

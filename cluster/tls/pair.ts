@@ -1,10 +1,10 @@
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
-import { ClusterError, messageOf } from '../errors.js';
-import { fileProblem } from '../given-files.js';
-import { cipherMismatch, protocolOptions, type TlsProtocol } from './protocol.js';
-import { CrlSet, readCrls } from './revocation-list.js';
+import { ClusterError, messageOf } from '../errors.ts';
+import { fileProblem } from '../given-files.ts';
+import { cipherMismatch, protocolOptions, type TlsProtocol } from './protocol.ts';
+import { CrlSet, readCrls } from './revocation-list.ts';
 
 /** The complete and checked contents of the files. */
 export interface TlsPair {

@@ -1,5 +1,5 @@
 import { constants, type VerifyPublicKeyInput, verify, type X509Certificate } from 'node:crypto';
-import { type CertificateId, replacedCaPrefix, replacedCaSerial, subjectNameDer } from './certificate-id.js';
+import { type CertificateId, replacedCaPrefix, replacedCaSerial, subjectNameDer } from './certificate-id.ts';
 import {
   type DerValue,
   derItems,
@@ -10,7 +10,7 @@ import {
   derTime,
   isTime,
   readDer,
-} from './der.js';
+} from './der.ts';
 
 /** A certificate revocation list (RFC 5280 5) with a verified signature. */
 interface Crl {

@@ -1,10 +1,10 @@
-import { keyToLatin1 } from '../bytes.js';
-import type { Clock } from '../clock.js';
-import { type Revision, revision } from '../numbers.js';
-import type { Change } from '../operations/kv.js';
-import { WriteDebt, workOf } from '../write-debt.js';
-import type { Event, Watcher } from './watcher.js';
-import { WatcherIndex } from './watcher-index.js';
+import { keyToLatin1 } from '../bytes.ts';
+import type { Clock } from '../clock.ts';
+import { type Revision, revision } from '../numbers.ts';
+import type { Change } from '../operations/kv.ts';
+import { WriteDebt, workOf } from '../write-debt.ts';
+import type { Event, Watcher } from './watcher.ts';
+import { WatcherIndex } from './watcher-index.ts';
 
 export interface History {
   readonly revision: Revision;

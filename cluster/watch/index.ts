@@ -1,5 +1,5 @@
-export type { WatchAuthorizer } from './authorization.js';
-export type { History } from './catch-up.js';
-export { WatchHub, type WatchHubOptions } from './watch-hub.js';
-export type { WatchMessage, WatchRejectionReason, WatchStream } from './watch-stream.js';
-export type { Event, WatchOptions } from './watcher.js';
+export type { WatchAuthorizer } from './authorization.ts';
+export type { History } from './catch-up.ts';
+export { WatchHub, type WatchHubOptions } from './watch-hub.ts';
+export type { WatchMessage, WatchRejectionReason, WatchStream } from './watch-stream.ts';
+export type { Event, WatchOptions } from './watcher.ts';

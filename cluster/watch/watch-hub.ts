@@ -1,12 +1,12 @@
-import { keyToLatin1 } from '../bytes.js';
-import type { Clock } from '../clock.js';
-import { type Revision, revision } from '../numbers.js';
-import type { Change } from '../operations/kv.js';
-import { type WatchAuthorizer, WatcherRecheck } from './authorization.js';
-import { type CatchUpBatchLimits, type History, UnsyncedWatchers } from './catch-up.js';
-import { type WatchEventSource, type WatchQueueLimits, WatchStream } from './watch-stream.js';
-import type { Event, Watcher } from './watcher.js';
-import { WatcherIndex } from './watcher-index.js';
+import { keyToLatin1 } from '../bytes.ts';
+import type { Clock } from '../clock.ts';
+import { type Revision, revision } from '../numbers.ts';
+import type { Change } from '../operations/kv.ts';
+import { type WatchAuthorizer, WatcherRecheck } from './authorization.ts';
+import { type CatchUpBatchLimits, type History, UnsyncedWatchers } from './catch-up.ts';
+import { type WatchEventSource, type WatchQueueLimits, WatchStream } from './watch-stream.ts';
+import type { Event, Watcher } from './watcher.ts';
+import { WatcherIndex } from './watcher-index.ts';
 
 export interface WatchHubOptions {
   readonly history: History;

@@ -1,6 +1,6 @@
-import type { Revision } from '../numbers.js';
-import type { KeyRange } from '../operations/kv.js';
-import { type Event, type WatchEventSink, Watcher, type WatchOptions } from './watcher.js';
+import type { Revision } from '../numbers.ts';
+import type { KeyRange } from '../operations/kv.ts';
+import { type Event, type WatchEventSink, Watcher, type WatchOptions } from './watcher.ts';
 
 export type WatchRejectionReason = 'duplicate-id' | 'empty-range';
 

@@ -1,5 +1,5 @@
-import { IntervalIndex } from './interval-index.js';
-import type { Watcher } from './watcher.js';
+import { IntervalIndex } from './interval-index.ts';
+import type { Watcher } from './watcher.ts';
 
 /** Finds the watchers of a key without visiting the others. */
 export class WatcherIndex implements Iterable<Watcher> {

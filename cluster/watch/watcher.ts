@@ -1,7 +1,7 @@
-import { keyToLatin1 } from '../bytes.js';
-import type { Revision } from '../numbers.js';
-import type { Change, KeyRange } from '../operations/kv.js';
-import { unboundedEnd } from './interval-index.js';
+import { keyToLatin1 } from '../bytes.ts';
+import type { Revision } from '../numbers.ts';
+import type { Change, KeyRange } from '../operations/kv.ts';
+import { unboundedEnd } from './interval-index.ts';
 
 export interface WatchOptions {
   readonly range: KeyRange;

@@ -1,8 +1,8 @@
 import Long from 'long';
-import { ClusterError } from '../errors.js';
-import { type MemberId, memberId } from '../numbers.js';
-import type { Access, Permission } from '../operations/action.js';
-import type { KeyRange } from '../operations/kv.js';
+import { ClusterError } from '../errors.ts';
+import { type MemberId, memberId } from '../numbers.ts';
+import type { Access, Permission } from '../operations/action.ts';
+import type { KeyRange } from '../operations/kv.ts';
 import type { authpb } from './generated/messages.js';
 
 /** A 64-bit field: decoded as a Long; encoding accepts either type. */

@@ -2,7 +2,7 @@
 // marks compressed messages, a 4-byte big-endian length, and the message.
 
 import type { Writable } from 'node:stream';
-import { ClusterError } from '../errors.js';
+import { ClusterError } from '../errors.ts';
 
 export const frameHeaderBytes = 5;
 

@@ -1,7 +1,7 @@
 // Converts a large encoded message to JSON incrementally, so that the whole text never exists in memory.
 
 import protobuf from 'protobufjs/light.js';
-import { protoToJson } from './json.js';
+import { protoToJson } from './json.ts';
 
 /** A piece of JSON text, and the number of encoded bytes that it stands for. */
 export type JsonPiece = readonly [text: string, encodedBytes: number];

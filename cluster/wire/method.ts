@@ -1,6 +1,6 @@
 import { Reader, util, Writer } from 'protobufjs/minimal.js';
-import { asBuffer } from '../bytes.js';
-import { frameHeaderBytes } from './grpc-frames.js';
+import { asBuffer } from '../bytes.ts';
+import { frameHeaderBytes } from './grpc-frames.ts';
 
 /**
  * Raises protobufjs's limit of 100 nested messages: as in etcd, a txn nested a hundred levels deep works, and one

@@ -1,10 +1,10 @@
 // Encodes the keys of a large range. protobufjs grows its buffer and moves each message once it knows its length. Here
 // the sizes are computed first.
 
-import { noLease } from '../numbers.js';
-import type { KeyValue } from '../operations/kv.js';
-import { writeVarint } from '../varints.js';
-import { bigIntToLong } from './fields.js';
+import { noLease } from '../numbers.ts';
+import type { KeyValue } from '../operations/kv.ts';
+import { writeVarint } from '../varints.ts';
+import { bigIntToLong } from './fields.ts';
 import { mvccpb } from './generated/messages.js';
 
 /** Field number and wire type, as in kv.proto and kv-service.proto. */

@@ -1,10 +1,10 @@
 // Converts between the store's operations and etcd's request messages: `putFromProto` reads a message, `putToProto`
 // creates a message. Keys and values are views into the decoded buffer, not copies.
 
-import { ClusterError } from '../errors.js';
-import { leaseId, type Revision, revision } from '../numbers.js';
-import type { Compare, DeleteRange, Operation, Put, Range, SortOrder, SortTarget, Txn } from '../operations/kv.js';
-import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber, keyRangeFields, keyRangeOf } from './fields.js';
+import { ClusterError } from '../errors.ts';
+import { leaseId, type Revision, revision } from '../numbers.ts';
+import type { Compare, DeleteRange, Operation, Put, Range, SortOrder, SortTarget, Txn } from '../operations/kv.ts';
+import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber, keyRangeFields, keyRangeOf } from './fields.ts';
 import type { etcdserverpb } from './generated/messages.js';
 
 const orders: readonly SortOrder[] = ['none', 'ascend', 'descend'];

@@ -1,8 +1,8 @@
 // Converts between the store's results and etcd's response messages.
 
 import { Writer } from 'protobufjs/minimal.js';
-import { ClusterError } from '../errors.js';
-import { clusterId, leaseId, memberId, noLease, type Revision, revision, term } from '../numbers.js';
+import { ClusterError } from '../errors.ts';
+import { clusterId, leaseId, memberId, noLease, type Revision, revision, term } from '../numbers.ts';
 import type {
   Change,
   DeleteRangeResult,
@@ -12,10 +12,10 @@ import type {
   RangeResult,
   ResponseHeader,
   TxnResult,
-} from '../operations/kv.js';
-import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber } from './fields.js';
+} from '../operations/kv.ts';
+import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber } from './fields.ts';
 import { etcdserverpb, mvccpb } from './generated/messages.js';
-import { frameHeaderBytes } from './grpc-frames.js';
+import { frameHeaderBytes } from './grpc-frames.ts';
 
 export type Header = etcdserverpb.ResponseHeader.$Properties;
 

@@ -1,5 +1,5 @@
 import { etcdserverpb, grpc, v3electionpb, v3lockpb } from './generated/messages.js';
-import { bidirectionalMethod, serverStreamMethod, unaryMethod } from './method.js';
+import { bidirectionalMethod, serverStreamMethod, unaryMethod } from './method.ts';
 
 // The methods of etcd's services (etcd 3.7) and of gRPC's health service.
 

@@ -3,17 +3,17 @@
 
 import assert from 'node:assert';
 import type { KeyObject } from 'node:crypto';
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { listFolder } from '../files/read-files.js';
-import { quote } from '../files/text.js';
-import { createFolderWithFiles, type NewFile, privateMode, publicMode } from '../files/write-files.js';
-import { refuseCompromisedKey } from '../ledger/compromised-keys.js';
-import type { LedgerEntry } from '../ledger/entry.js';
-import { currentUsername, Ledger, type LedgerContents } from '../ledger/ledger.js';
-import type { PendingCrl } from '../ledger/revocations.js';
-import { newSerial } from '../ledger/serials.js';
-import { assertCsrAllowed, type CertifyRequest, csrNotes } from '../policy/csr-policy.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { listFolder } from '../files/read-files.ts';
+import { quote } from '../files/text.ts';
+import { createFolderWithFiles, type NewFile, privateMode, publicMode } from '../files/write-files.ts';
+import { refuseCompromisedKey } from '../ledger/compromised-keys.ts';
+import type { LedgerEntry } from '../ledger/entry.ts';
+import { currentUsername, Ledger, type LedgerContents } from '../ledger/ledger.ts';
+import type { PendingCrl } from '../ledger/revocations.ts';
+import { newSerial } from '../ledger/serials.ts';
+import { assertCsrAllowed, type CertifyRequest, csrNotes } from '../policy/csr-policy.ts';
 import {
   computeValidity,
   fitToConstraints,
@@ -22,27 +22,27 @@ import {
   organizationOf,
   rejectRequest,
   requestFindings,
-} from '../policy/policy.js';
-import type { RevocationList } from '../signing/revocation-list.js';
-import type { Issuer } from '../signing/signer.js';
-import { loadSigningModule } from '../signing.js';
-import { type AuthorityKey, authorityKeyType, isOnToken } from '../token/key.js';
-import { canSignAuthorities } from '../verify/chain.js';
-import { type AuthorityChain, type Certificate, parseCertificate, pemOf, rootOf } from '../x509/certificate.js';
-import { defaultKeyType, generateKey, type KeyType, keyFromPem, keyToPem } from '../x509/keys.js';
-import { clientCaProfile, profileName, profiles, reservedMemberNames, resolveProfile } from '../x509/profiles.js';
-import { type NewAuthority, type NewAuthorityOptions, newAuthority, publicKeyFields } from './create.js';
+} from '../policy/policy.ts';
+import type { RevocationList } from '../signing/revocation-list.ts';
+import type { Issuer } from '../signing/signer.ts';
+import { loadSigningModule } from '../signing.ts';
+import { type AuthorityKey, authorityKeyType, isOnToken } from '../token/key.ts';
+import { canSignAuthorities } from '../verify/chain.ts';
+import { type AuthorityChain, type Certificate, parseCertificate, pemOf, rootOf } from '../x509/certificate.ts';
+import { defaultKeyType, generateKey, type KeyType, keyFromPem, keyToPem } from '../x509/keys.ts';
+import { clientCaProfile, profileName, profiles, reservedMemberNames, resolveProfile } from '../x509/profiles.ts';
+import { type NewAuthority, type NewAuthorityOptions, newAuthority, publicKeyFields } from './create.ts';
 import {
   type AuthorityMaterial,
   authorityAbsentError,
   authorityFiles,
   authorityState,
   readAuthorityMaterial,
-} from './folder.js';
-import { type Certified, signLeaf, toCertified } from './leaf.js';
-import { keyFileContent } from './opened-key.js';
-import { checkPassphrase } from './passphrase.js';
-import { signStandIn } from './stand-in.js';
+} from './folder.ts';
+import { type Certified, signLeaf, toCertified } from './leaf.ts';
+import { keyFileContent } from './opened-key.ts';
+import { checkPassphrase } from './passphrase.ts';
+import { signStandIn } from './stand-in.ts';
 
 export interface CreateAuthorityOptions extends NewAuthorityOptions {
   /** The folder for the new CA. It must be missing or empty. */

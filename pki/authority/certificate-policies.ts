@@ -1,9 +1,9 @@
 // Checks the policy extensions of a CA (RFC 5280 4.2.1.4, 4.2.1.11). Each rule is one that only some versions
 // of Go apply, so a CA that breaks it may work until etcd or a client is upgraded.
 
-import { contextTag, type DerValue, derTags, hasLargeArc, readChildren } from '../x509/der.js';
-import { type ExtensionName, findExtension, readExtensionSequence } from '../x509/extensions.js';
-import type { CertificateFields } from '../x509/fields.js';
+import { contextTag, type DerValue, derTags, hasLargeArc, readChildren } from '../x509/der.ts';
+import { type ExtensionName, findExtension, readExtensionSequence } from '../x509/extensions.ts';
+import type { CertificateFields } from '../x509/fields.ts';
 
 function elementsOf(fields: CertificateFields, name: ExtensionName): DerValue[] {
   const field = findExtension(fields, name);

@@ -1,14 +1,14 @@
 // An intermediate CA that issues client certificates only. It has no ledger: the caller records what it issues.
 
 import type { KeyObject } from 'node:crypto';
-import type { Ledger } from '../ledger/ledger.js';
-import { newSerial } from '../ledger/serials.js';
-import { fieldFindings, rejectRequest, requestFindings } from '../policy/policy.js';
-import { parseCertificates } from '../x509/bundle.js';
-import { type Certificate, parseCertificate, pemOf } from '../x509/certificate.js';
-import { defaultKeyType, type KeyType, keyFromPem, keyProblems, keyTypeOf } from '../x509/keys.js';
-import { derOfPem, ledgerEntry } from './authority.js';
-import { type Certified, signLeaf } from './leaf.js';
+import type { Ledger } from '../ledger/ledger.ts';
+import { newSerial } from '../ledger/serials.ts';
+import { fieldFindings, rejectRequest, requestFindings } from '../policy/policy.ts';
+import { parseCertificates } from '../x509/bundle.ts';
+import { type Certificate, parseCertificate, pemOf } from '../x509/certificate.ts';
+import { defaultKeyType, type KeyType, keyFromPem, keyProblems, keyTypeOf } from '../x509/keys.ts';
+import { derOfPem, ledgerEntry } from './authority.ts';
+import { type Certified, signLeaf } from './leaf.ts';
 
 const minutesPerDay = 24 * 60;
 

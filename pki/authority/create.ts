@@ -1,15 +1,15 @@
 // Creates the keys and certificates of a new CA: a root, or a root with an intermediate.
 
 import type { KeyObject } from 'node:crypto';
-import { newSerial } from '../ledger/serials.js';
-import { authoritySubjectFindings, computeValidity, rejectRequest } from '../policy/policy.js';
-import { loadSigningModule } from '../signing.js';
-import { type AuthorityKey, authorityPublicKey, openTokenKey, type TokenLogin } from '../token/key.js';
-import type { AuthorityChain } from '../x509/certificate.js';
-import { type Certificate, parseCertificate } from '../x509/certificate.js';
-import { generateKey, type KeyType, publicKeyDer } from '../x509/keys.js';
-import type { Subtree } from '../x509/name-constraints.js';
-import { profiles } from '../x509/profiles.js';
+import { newSerial } from '../ledger/serials.ts';
+import { authoritySubjectFindings, computeValidity, rejectRequest } from '../policy/policy.ts';
+import { loadSigningModule } from '../signing.ts';
+import { type AuthorityKey, authorityPublicKey, openTokenKey, type TokenLogin } from '../token/key.ts';
+import type { AuthorityChain } from '../x509/certificate.ts';
+import { type Certificate, parseCertificate } from '../x509/certificate.ts';
+import { generateKey, type KeyType, publicKeyDer } from '../x509/keys.ts';
+import type { Subtree } from '../x509/name-constraints.ts';
+import { profiles } from '../x509/profiles.ts';
 
 /** The name and lifetime of a CA. */
 interface AuthoritySubject {

@@ -1,8 +1,8 @@
 // Records certificates that a CA signed before it was imported, or that another tool signed with the CA's key.
 
-import type { Ledger } from '../ledger/ledger.js';
-import type { Certificate } from '../x509/certificate.js';
-import { derOfPem, ledgerEntry } from './authority.js';
+import type { Ledger } from '../ledger/ledger.ts';
+import type { Certificate } from '../x509/certificate.ts';
+import { derOfPem, ledgerEntry } from './authority.ts';
 
 export interface FoundCertificate {
   readonly certificate: Certificate;

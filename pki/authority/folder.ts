@@ -2,17 +2,17 @@
 // CA.
 
 import { join } from 'node:path';
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { listFolder, readText } from '../files/read-files.js';
-import { ledgerFile } from '../ledger/ledger.js';
-import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken } from '../token/key.js';
-import { isTokenUri } from '../token/uri.js';
-import { parseCertificates } from '../x509/bundle.js';
-import { type AuthorityChain, issuersOf, keyMatchesCertificate, rootOf } from '../x509/certificate.js';
-import { describeKey, isEncrypted } from '../x509/keys.js';
-import { openAuthorityKey } from './opened-key.js';
-import { checkEncryptedKeyFormat } from './passphrase.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { listFolder, readText } from '../files/read-files.ts';
+import { ledgerFile } from '../ledger/ledger.ts';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken } from '../token/key.ts';
+import { isTokenUri } from '../token/uri.ts';
+import { parseCertificates } from '../x509/bundle.ts';
+import { type AuthorityChain, issuersOf, keyMatchesCertificate, rootOf } from '../x509/certificate.ts';
+import { describeKey, isEncrypted } from '../x509/keys.ts';
+import { openAuthorityKey } from './opened-key.ts';
+import { checkEncryptedKeyFormat } from './passphrase.ts';
 
 export type AuthorityState =
   | { readonly state: 'absent' }

@@ -2,10 +2,10 @@
 // its certificates.
 
 import { createHash, type KeyObject } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { pathLengthOf } from '../verify/chain.js';
-import { strengthFindings } from '../verify/content.js';
-import { goSupportFindings } from '../verify/go-support.js';
+import { PkiError } from '../errors.ts';
+import { pathLengthOf } from '../verify/chain.ts';
+import { strengthFindings } from '../verify/content.ts';
+import { goSupportFindings } from '../verify/go-support.ts';
 import {
   type AuthorityChain,
   type Certificate,
@@ -13,8 +13,8 @@ import {
   issuersOf,
   keyMatchesCertificate,
   publicKeyOf,
-} from '../x509/certificate.js';
-import { DerError } from '../x509/der.js';
+} from '../x509/certificate.ts';
+import { DerError } from '../x509/der.ts';
 import {
   anyExtendedKeyUsage,
   clientAuth,
@@ -24,12 +24,12 @@ import {
   keyUsages,
   serverAuth,
   type UsageBit,
-} from '../x509/extensions.js';
-import { attributesOf, type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
-import { keyProblems, publicKeyDer } from '../x509/keys.js';
-import { nameConstraintViolations, restrictsSubjects } from '../x509/name-constraints.js';
-import type { SubjectName } from '../x509/names.js';
-import { policyListProblems, policyValidationProblems } from './certificate-policies.js';
+} from '../x509/extensions.ts';
+import { attributesOf, type CertificateFields, certificateFieldsOf } from '../x509/fields.ts';
+import { keyProblems, publicKeyDer } from '../x509/keys.ts';
+import { nameConstraintViolations, restrictsSubjects } from '../x509/name-constraints.ts';
+import type { SubjectName } from '../x509/names.ts';
+import { policyListProblems, policyValidationProblems } from './certificate-policies.ts';
 
 interface ForeignAuthority {
   /** The signing certificate, then its issuers up to the root in any order. Other certificates are ignored. */

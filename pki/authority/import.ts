@@ -2,9 +2,9 @@
 
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { readText } from '../files/read-files.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { readText } from '../files/read-files.ts';
 import {
   createFolderWithFiles,
   privateMode,
@@ -12,12 +12,12 @@ import {
   removeIfPresent,
   replaceFile,
   writeNewFile,
-} from '../files/write-files.js';
-import { Ledger } from '../ledger/ledger.js';
-import { fieldFindings, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
-import { loadSigningModule } from '../signing.js';
-import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenLogin } from '../token/key.js';
-import { canSignAuthorities, missingPathLengths } from '../verify/chain.js';
+} from '../files/write-files.ts';
+import { Ledger } from '../ledger/ledger.ts';
+import { fieldFindings, rejectRequest, subjectAttributeProblems } from '../policy/policy.ts';
+import { loadSigningModule } from '../signing.ts';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken, type TokenLogin } from '../token/key.ts';
+import { canSignAuthorities, missingPathLengths } from '../verify/chain.ts';
 import {
   type AuthorityChain,
   type Certificate,
@@ -26,18 +26,18 @@ import {
   pemOf,
   rootOf,
   toX509Certificate,
-} from '../x509/certificate.js';
-import { parseCertificateRequest } from '../x509/csr.js';
-import { certificateFieldsOf } from '../x509/fields.js';
-import { describeKey, type KeyType } from '../x509/keys.js';
-import type { Subtree } from '../x509/name-constraints.js';
-import { profiles } from '../x509/profiles.js';
-import { buildAuthorityFiles, derOfPem, ledgerEntry, rejectExistingAuthority, writeAuthority } from './authority.js';
-import { createAuthorityKey, publicKeyFields } from './create.js';
-import { authorityFiles, authorityState } from './folder.js';
-import { canSignCrls, hasNameConstraints, validateAuthorityChain } from './foreign-authority.js';
-import { keyFileContent, openAuthorityKey } from './opened-key.js';
-import { checkPassphrase } from './passphrase.js';
+} from '../x509/certificate.ts';
+import { parseCertificateRequest } from '../x509/csr.ts';
+import { certificateFieldsOf } from '../x509/fields.ts';
+import { describeKey, type KeyType } from '../x509/keys.ts';
+import type { Subtree } from '../x509/name-constraints.ts';
+import { profiles } from '../x509/profiles.ts';
+import { buildAuthorityFiles, derOfPem, ledgerEntry, rejectExistingAuthority, writeAuthority } from './authority.ts';
+import { createAuthorityKey, publicKeyFields } from './create.ts';
+import { authorityFiles, authorityState } from './folder.ts';
+import { canSignCrls, hasNameConstraints, validateAuthorityChain } from './foreign-authority.ts';
+import { keyFileContent, openAuthorityKey } from './opened-key.ts';
+import { checkPassphrase } from './passphrase.ts';
 
 /** Notes for the user about an imported CA. */
 type ImportNotes = readonly string[];

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { EncryptedData, EncryptedPrivateKeyInfo } from '@peculiar/asn1-pkcs8';
 import { AsnConvert, AsnProp, AsnPropTypes, AsnType, AsnTypeTypes, OctetString } from '@peculiar/asn1-schema';
 import { AlgorithmIdentifier } from '@peculiar/asn1-x509';
-import { toPem } from '../x509/pem.js';
+import { toPem } from '../x509/pem.ts';
 
 // The salt is short because GnuTLS reads at most 32 octets. We use PBKDF2 because every tool supports it, whereas
 // GnuTLS lacks scrypt.

@@ -1,14 +1,14 @@
 // Changes the passphrase of a CA's key.
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import { PkiError } from '../errors.js';
-import { isLink, readText, readTextIfPresent } from '../files/read-files.js';
-import { privateMode, replaceFile } from '../files/write-files.js';
-import { type AuthorityKey, isOnToken } from '../token/key.js';
-import { publicKeyDer } from '../x509/keys.js';
-import { authorityAbsentError, authorityFiles, authorityState, readAuthorityMaterial } from './folder.js';
-import { keyFileContent, openAuthorityKey } from './opened-key.js';
-import { checkPassphrase, loadPrivateKey } from './passphrase.js';
+import { PkiError } from '../errors.ts';
+import { isLink, readText, readTextIfPresent } from '../files/read-files.ts';
+import { privateMode, replaceFile } from '../files/write-files.ts';
+import { type AuthorityKey, isOnToken } from '../token/key.ts';
+import { publicKeyDer } from '../x509/keys.ts';
+import { authorityAbsentError, authorityFiles, authorityState, readAuthorityMaterial } from './folder.ts';
+import { keyFileContent, openAuthorityKey } from './opened-key.ts';
+import { checkPassphrase, loadPrivateKey } from './passphrase.ts';
 
 export interface PassphraseChange {
   readonly folder: string;

@@ -1,17 +1,17 @@
 // Signs member and client certificates for requests that have passed the policy check.
 import type { KeyObject } from 'node:crypto';
-import { computeValidity, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.js';
-import type { Issuer } from '../signing/signer.js';
-import { loadSigningModule } from '../signing.js';
+import { computeValidity, type LeafRequest, normalizeSubjectNames, organizationOf } from '../policy/policy.ts';
+import type { Issuer } from '../signing/signer.ts';
+import { loadSigningModule } from '../signing.ts';
 import {
   type AuthorityChain,
   type Certificate,
   intermediatesOf,
   parseCertificate,
   pemOf,
-} from '../x509/certificate.js';
-import { profileName, resolveProfile } from '../x509/profiles.js';
-import { publicKeyFields } from './create.js';
+} from '../x509/certificate.ts';
+import { profileName, resolveProfile } from '../x509/profiles.ts';
+import { publicKeyFields } from './create.ts';
 
 /** A newly issued certificate with its chain, but without a private key. */
 export interface Certified {

@@ -1,9 +1,9 @@
 // Opens and encodes the key of a CA: a plain or encrypted key, or the URI of a key on a token.
 import type { KeyObject } from 'node:crypto';
-import { type AuthorityKey, isOnToken, openTokenKey } from '../token/key.js';
-import { isTokenUri } from '../token/uri.js';
-import { keyToPem } from '../x509/keys.js';
-import { loadPrivateKey } from './passphrase.js';
+import { type AuthorityKey, isOnToken, openTokenKey } from '../token/key.ts';
+import { isTokenUri } from '../token/uri.ts';
+import { keyToPem } from '../x509/keys.ts';
+import { loadPrivateKey } from './passphrase.ts';
 
 /**
  * Opens a CA's key from the text of its key file, which is a key in PEM or the URI of a key on a token.
@@ -23,6 +23,6 @@ export async function keyFileContent(key: AuthorityKey, passphrase: string | und
 }
 
 async function encrypted(key: KeyObject, passphrase: string): Promise<string> {
-  const { encryptKey } = await import('./key-encryption.js');
+  const { encryptKey } = await import('./key-encryption.ts');
   return encryptKey(key, passphrase);
 }

@@ -2,10 +2,10 @@
 // demand.
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { quote as shellWord } from 'shlex';
-import { PkiError } from '../errors.js';
-import { DerError, derTags, readChildren, readValue } from '../x509/der.js';
-import { isEncrypted, keyFromPem } from '../x509/keys.js';
-import { decodeToDer } from '../x509/pem.js';
+import { PkiError } from '../errors.ts';
+import { DerError, derTags, readChildren, readValue } from '../x509/der.ts';
+import { isEncrypted, keyFromPem } from '../x509/keys.ts';
+import { decodeToDer } from '../x509/pem.ts';
 
 const lengthMin = 8;
 /** OpenSSL's own limit (PEM_BUFSIZE): no tool accepts a longer passphrase. */

@@ -1,8 +1,8 @@
 // Creates a new revocation list in the folder of a CA.
 import { join } from 'node:path';
-import { publicMode, replaceFile } from '../files/write-files.js';
-import type { Authority } from './authority.js';
-import { authorityFiles } from './folder.js';
+import { publicMode, replaceFile } from '../files/write-files.ts';
+import type { Authority } from './authority.ts';
+import { authorityFiles } from './folder.ts';
 
 export interface RenewCrlOptions {
   readonly authority: Authority;

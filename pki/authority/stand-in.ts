@@ -1,12 +1,12 @@
 // Creates stand-in certificates, for testing that servers reject a revoked certificate whose private key we don't have.
 
 import type { KeyObject } from 'node:crypto';
-import type { LedgerEntry } from '../ledger/entry.js';
-import type { Issuer } from '../signing/signer.js';
-import { loadSigningModule } from '../signing.js';
-import { type AuthorityChain, intermediatesOf, pemOf } from '../x509/certificate.js';
-import { resolveProfile } from '../x509/profiles.js';
-import { publicKeyFields } from './create.js';
+import type { LedgerEntry } from '../ledger/entry.ts';
+import type { Issuer } from '../signing/signer.ts';
+import { loadSigningModule } from '../signing.ts';
+import { type AuthorityChain, intermediatesOf, pemOf } from '../x509/certificate.ts';
+import { resolveProfile } from '../x509/profiles.ts';
+import { publicKeyFields } from './create.ts';
 
 /** The name in a stand-in's subject. It contains a space, so it can't be a user's name. */
 export const standInName = 'quorate revocation probe';

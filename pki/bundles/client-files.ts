@@ -1,11 +1,11 @@
 // Reads the files with which an etcd client authenticates and verifies servers.
 
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { readCertificates } from '../x509/bundle.js';
-import { keyMatchesCertificate, pemOf } from '../x509/certificate.js';
-import { keyToPem } from '../x509/keys.js';
-import { readPrivateKey } from './key-pair.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { readCertificates } from '../x509/bundle.ts';
+import { keyMatchesCertificate, pemOf } from '../x509/certificate.ts';
+import { keyToPem } from '../x509/keys.ts';
+import { readPrivateKey } from './key-pair.ts';
 
 export interface ClientFilePaths {
   /** CA certificates that verify servers. */

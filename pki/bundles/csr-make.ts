@@ -1,8 +1,8 @@
 // Creates certificate signing requests (PKCS #10, RFC 2986).
 import type { KeyObject } from 'node:crypto';
-import { fieldFindings, normalizeSubjectNames, rejectRequest, subjectAttributeProblems } from '../policy/policy.js';
-import { loadSigningModule } from '../signing.js';
-import { describeKey, keyTypeOf } from '../x509/keys.js';
+import { fieldFindings, normalizeSubjectNames, rejectRequest, subjectAttributeProblems } from '../policy/policy.ts';
+import { loadSigningModule } from '../signing.ts';
+import { describeKey, keyTypeOf } from '../x509/keys.ts';
 
 export interface NewCertificateRequest {
   /** The private key that signs the CSR. Only its public key is included in the CSR. */

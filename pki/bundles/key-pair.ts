@@ -1,7 +1,7 @@
 // Reads, compares and writes a certificate and its key.
 import type { KeyObject } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { readText, readTextIfPresent } from '../files/read-files.js';
+import { PkiError } from '../errors.ts';
+import { readText, readTextIfPresent } from '../files/read-files.ts';
 import {
   privateMode,
   publicMode,
@@ -9,15 +9,15 @@ import {
   replaceFiles,
   writeNewFile,
   writeNewFiles,
-} from '../files/write-files.js';
+} from '../files/write-files.ts';
 import {
   type FieldFinding,
   fitToConstraints,
   type LeafRequest,
   normalizeSubjectNames,
   organizationOf,
-} from '../policy/policy.js';
-import { parseCertificates } from '../x509/bundle.js';
+} from '../policy/policy.ts';
+import { parseCertificates } from '../x509/bundle.ts';
 import {
   type AuthorityChain,
   type Certificate,
@@ -26,10 +26,10 @@ import {
   keyMatchesCertificate,
   keyPemMatches,
   pemOf,
-} from '../x509/certificate.js';
-import { parseCertificateRequest } from '../x509/csr.js';
-import { keyFromPem, keyToPem } from '../x509/keys.js';
-import { profileName, resolveProfile } from '../x509/profiles.js';
+} from '../x509/certificate.ts';
+import { parseCertificateRequest } from '../x509/csr.ts';
+import { keyFromPem, keyToPem } from '../x509/keys.ts';
+import { profileName, resolveProfile } from '../x509/profiles.ts';
 
 export interface KeyPairPaths {
   readonly certificate: string;

@@ -4,9 +4,9 @@
 import { createDecipheriv, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto';
 import { type AsnType, Constructed, fromBER, Integer, ObjectIdentifier, OctetString, Primitive } from 'asn1js';
 import { quote as shellWord } from 'shlex';
-import { PkiError } from '../errors.js';
-import { type Certificate, keyMatchesCertificate, parseCertificate } from '../x509/certificate.js';
-import { createLegacyDecipher } from './pkcs12-legacy.js';
+import { PkiError } from '../errors.ts';
+import { type Certificate, keyMatchesCertificate, parseCertificate } from '../x509/certificate.ts';
+import { createLegacyDecipher } from './pkcs12-legacy.ts';
 
 export interface Pkcs12Contents {
   readonly key: KeyObject;

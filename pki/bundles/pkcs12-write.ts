@@ -20,9 +20,9 @@ import {
   SafeBag,
   SafeContents,
 } from 'pkijs';
-import type { Bundle } from '../x509/bundle.js';
-import { type Certificate, toX509Certificate } from '../x509/certificate.js';
-import { encryptLegacy, legacyKdfIterations } from './pkcs12-legacy.js';
+import type { Bundle } from '../x509/bundle.ts';
+import { type Certificate, toX509Certificate } from '../x509/certificate.ts';
+import { encryptLegacy, legacyKdfIterations } from './pkcs12-legacy.ts';
 
 export interface Pkcs12Options {
   readonly bundle: Bundle & { readonly keyPem: string };

@@ -1,9 +1,9 @@
 // Creates and reads PKCS #12 files (RFC 7292) for Java, Windows and browsers. Such a file holds a key, its certificate
 // and the chain, protected by a password.
-import type { Pkcs12Contents } from './pkcs12-read.js';
-import type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
+import type { Pkcs12Contents } from './pkcs12-read.ts';
+import type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.ts';
 
-export type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.js';
+export type { Pkcs12Options, TruststoreOptions } from './pkcs12-write.ts';
 
 const passwordLengthMin = 8;
 const maxPasswordLength = 128;
@@ -28,7 +28,7 @@ export function pkcs12PasswordProblem(password: string): string | undefined {
  * uses 3DES and SHA-1 instead.
  */
 export async function createPkcs12(options: Pkcs12Options): Promise<Buffer> {
-  const { writePkcs12 } = await import('./pkcs12-write.js');
+  const { writePkcs12 } = await import('./pkcs12-write.ts');
   return writePkcs12(options);
 }
 
@@ -37,7 +37,7 @@ export async function createPkcs12(options: Pkcs12Options): Promise<Buffer> {
  * followed by the start of the fingerprint. The first call loads pkijs.
  */
 export async function createTruststore(options: TruststoreOptions): Promise<Buffer> {
-  const { writeTruststore } = await import('./pkcs12-write.js');
+  const { writeTruststore } = await import('./pkcs12-write.ts');
   return writeTruststore(options);
 }
 
@@ -49,6 +49,6 @@ export async function createTruststore(options: TruststoreOptions): Promise<Buff
  * @throws {@link PkiError} `certificate-unreadable` if there is no readable certificate for the key.
  */
 export async function openPkcs12(bytes: Buffer, where: string, password?: string): Promise<Pkcs12Contents> {
-  const { readPkcs12 } = await import('./pkcs12-read.js');
+  const { readPkcs12 } = await import('./pkcs12-read.ts');
   return readPkcs12(bytes, where, password);
 }

@@ -1,9 +1,9 @@
 // Writes several related files: all or none, and without replacing existing ones unless asked to.
 import { createPublicKey } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { pathExists, readBytes } from '../files/read-files.js';
-import { privateMode, publicMode, replaceFile, writeNewFiles } from '../files/write-files.js';
-import { keyFromPem, publicKeyDer } from '../x509/keys.js';
+import { PkiError } from '../errors.ts';
+import { pathExists, readBytes } from '../files/read-files.ts';
+import { privateMode, publicMode, replaceFile, writeNewFiles } from '../files/write-files.ts';
+import { keyFromPem, publicKeyDer } from '../x509/keys.ts';
 
 export interface OutputFile {
   readonly path: string;

@@ -1,5 +1,5 @@
 // Converts Node's file system errors to PkiErrors that have an explanation and a hint.
-import { PkiError, type PkiErrorCode } from '../errors.js';
+import { PkiError, type PkiErrorCode } from '../errors.ts';
 
 export const errnoOf = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : '';

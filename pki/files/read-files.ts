@@ -1,10 +1,10 @@
 import { closeSync, lstatSync, openSync, readdirSync, readSync, type Stats, statSync } from 'node:fs';
 import { type FileHandle, open, realpath, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { PkiError } from '../errors.js';
-import { ignoreMissing, withFileErrors } from './file-errors.js';
-import { isTemporary } from './temporary-files.js';
-import { decodeText } from './text.js';
+import { PkiError } from '../errors.ts';
+import { ignoreMissing, withFileErrors } from './file-errors.ts';
+import { isTemporary } from './temporary-files.ts';
+import { decodeText } from './text.ts';
 
 /**
  * The default size limit, in bytes, for text files that users write. A plan with 10,000 users takes half a megabyte.

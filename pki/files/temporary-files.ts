@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { errnoOf, ignoreMissing, withFileErrors } from './file-errors.js';
+import { errnoOf, ignoreMissing, withFileErrors } from './file-errors.ts';
 
 // Files are first written under a temporary name. Later runs remove those left by killed processes.
 

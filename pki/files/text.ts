@@ -3,7 +3,7 @@
 
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { quote as shellWord } from 'shlex';
-import { PkiError } from '../errors.js';
+import { PkiError } from '../errors.ts';
 
 /** Whether the bytes start with a UTF-16 byte-order mark. Of etcd's configuration files, only YAML may be UTF-16. */
 export const hasUtf16Bom = (bytes: Buffer): boolean => getBOMEncoding(bytes)?.startsWith('utf-16') === true;

@@ -15,10 +15,10 @@ import {
 import { appendFile, mkdir, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { PkiError } from '../errors.js';
-import { errnoOf, withFileErrors } from './file-errors.js';
-import { isFolder, isNonRegularFile, readBytes } from './read-files.js';
-import { removeStaleTempFiles, removeStaleTempFilesOnce, temporaryName } from './temporary-files.js';
+import { PkiError } from '../errors.ts';
+import { errnoOf, withFileErrors } from './file-errors.ts';
+import { isFolder, isNonRegularFile, readBytes } from './read-files.ts';
+import { removeStaleTempFiles, removeStaleTempFilesOnce, temporaryName } from './temporary-files.ts';
 
 export const privateMode = 0o600;
 export const publicMode = 0o644;

@@ -1,6 +1,6 @@
 // The ledger's entry about a certificate, and its encoding.
-import { PkiError } from '../errors.js';
-import type { RevocationReason } from '../x509/revocation-reasons.js';
+import { PkiError } from '../errors.ts';
+import type { RevocationReason } from '../x509/revocation-reasons.ts';
 
 /** An issued certificate. */
 export interface LedgerEntry {

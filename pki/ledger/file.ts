@@ -2,12 +2,12 @@
 // one would crash the process. The file is therefore checked first.
 
 import type { Database, Key, RootDatabase } from 'lmdb';
-import { PkiError } from '../errors.js';
-import { fileIdOf, readByteRange, realPath, sizeOf } from '../files/read-files.js';
-import { appendZeros, checkFreeSpace, privateMode, writeNewFile } from '../files/write-files.js';
-import { ledgerDamagedError } from './entry.js';
-import { findWriteObstacle, withPrivateCopy } from './read-only.js';
-import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.js';
+import { PkiError } from '../errors.ts';
+import { fileIdOf, readByteRange, realPath, sizeOf } from '../files/read-files.ts';
+import { appendZeros, checkFreeSpace, privateMode, writeNewFile } from '../files/write-files.ts';
+import { ledgerDamagedError } from './entry.ts';
+import { findWriteObstacle, withPrivateCopy } from './read-only.ts';
+import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.ts';
 
 export type BinaryTable = Database<Buffer, Key>;
 export type JsonTable = Database<unknown, Key>;

@@ -5,26 +5,26 @@ import type { KeyObject } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { PkiError } from '../errors.js';
-import { keyIdOf } from '../x509/keys.js';
-import { toPem } from '../x509/pem.js';
-import type { RevocationReason } from '../x509/revocation-reasons.js';
+import { PkiError } from '../errors.ts';
+import { keyIdOf } from '../x509/keys.ts';
+import { toPem } from '../x509/pem.ts';
+import type { RevocationReason } from '../x509/revocation-reasons.ts';
 import {
   compromisedKeysStamp,
   findValidForKeys,
   keysOfSerials,
   readCompromisedKeys,
   recordCompromisedKeys,
-} from './compromised-keys.js';
+} from './compromised-keys.ts';
 import {
   certificateDerFromRow,
   encodeEntry,
   type LedgerEntry,
   type RevocationEntry,
   type SerialReservation,
-} from './entry.js';
-import { closeTables, type LedgerTables, openTables, openTablesOrCopy, placeholderSerial } from './file.js';
-import { findLedgerEntry, type LedgerQuery, queryLedger } from './query.js';
+} from './entry.ts';
+import { closeTables, type LedgerTables, openTables, openTablesOrCopy, placeholderSerial } from './file.ts';
+import { findLedgerEntry, type LedgerQuery, queryLedger } from './query.ts';
 import {
   beginCrl,
   type CrlOptions,
@@ -35,9 +35,9 @@ import {
   readCrlState,
   revokeAll,
   writeCrlState,
-} from './revocations.js';
-import { maxPagesPerCertificate, withLedgerErrors } from './room.js';
-import { newSerial, SerialPool } from './serials.js';
+} from './revocations.ts';
+import { maxPagesPerCertificate, withLedgerErrors } from './room.ts';
+import { newSerial, SerialPool } from './serials.ts';
 
 /**
  * When more than `busySignings` certificates are being signed, a finished one waits `batchMs` before it is recorded, so

@@ -1,7 +1,7 @@
 // Finds ledger entries. Uses the index that fits the query, so that a page of results does not read all entries.
 import type { Key } from 'lmdb';
-import { type CertificateState, decodeEntry, type LedgerEntry, type RevocationEntry, stateOf } from './entry.js';
-import type { LedgerTables } from './file.js';
+import { type CertificateState, decodeEntry, type LedgerEntry, type RevocationEntry, stateOf } from './entry.ts';
+import type { LedgerTables } from './file.ts';
 
 export type LedgerSortOrder = 'expiry' | 'issue' | 'subject';
 

@@ -3,10 +3,10 @@
 import { access, chmod, constants, copyFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { PkiError } from '../errors.js';
-import { withFileErrors } from '../files/file-errors.js';
-import { pathExists } from '../files/read-files.js';
-import { privateMode } from '../files/write-files.js';
+import { PkiError } from '../errors.ts';
+import { withFileErrors } from '../files/file-errors.ts';
+import { pathExists } from '../files/read-files.ts';
+import { privateMode } from '../files/write-files.ts';
 
 /** Returns the error that writing to the ledger or its lock file would cause, or undefined if both are writable. */
 export async function findWriteObstacle(path: string, lock: string): Promise<PkiError | undefined> {

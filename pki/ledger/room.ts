@@ -2,11 +2,11 @@
 // memory and crashes the process some time later. Extending the file beforehand fails cleanly.
 
 import type { RootDatabase } from 'lmdb';
-import { PkiError } from '../errors.js';
-import { errnoOf, withFileErrors } from '../files/file-errors.js';
-import { freeDiskBytes, sizeOf } from '../files/read-files.js';
-import { appendZeros } from '../files/write-files.js';
-import { ledgerDamagedError } from './entry.js';
+import { PkiError } from '../errors.ts';
+import { errnoOf, withFileErrors } from '../files/file-errors.ts';
+import { freeDiskBytes, sizeOf } from '../files/read-files.ts';
+import { appendZeros } from '../files/write-files.ts';
+import { ledgerDamagedError } from './entry.ts';
 
 /** The most pages that recording one certificate writes. Each transaction may write `pagesOnTop` more. */
 export const maxPagesPerCertificate = 12;

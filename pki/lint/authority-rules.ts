@@ -1,7 +1,7 @@
 // Lint rules for key usages and for CAs (RFC 5280 4.2.1.3, 4.2.1.9, 4.2.1.10).
 
 import { createPublicKey } from 'node:crypto';
-import { contextTag, derTags, readChildren, tryParseDer } from '../x509/der.js';
+import { contextTag, derTags, readChildren, tryParseDer } from '../x509/der.ts';
 import {
   basicConstraints,
   findExtension,
@@ -9,9 +9,9 @@ import {
   keyUsages,
   readExtensionSequence,
   readExtensionValue,
-} from '../x509/extensions.js';
-import type { CertificateFields } from '../x509/fields.js';
-import { hasExtension, isCritical, joinViolations, mustRule, type Rules, shouldRule } from './rule.js';
+} from '../x509/extensions.ts';
+import type { CertificateFields } from '../x509/fields.ts';
+import { hasExtension, isCritical, joinViolations, mustRule, type Rules, shouldRule } from './rule.ts';
 
 const hasCaFlag = (fields: CertificateFields): boolean =>
   tryParseDer(() => basicConstraints(fields)?.isAuthority) === true;

@@ -1,9 +1,9 @@
 // Lint rules for the basic fields of a certificate (RFC 5280 4.1).
 
 import { createPublicKey } from 'node:crypto';
-import { derTags, tryParseDer } from '../x509/der.js';
-import { type Attribute, attributesOf, type CertificateFields } from '../x509/fields.js';
-import { minRsaExponent } from '../x509/keys.js';
+import { derTags, tryParseDer } from '../x509/der.ts';
+import { type Attribute, attributesOf, type CertificateFields } from '../x509/fields.ts';
+import { minRsaExponent } from '../x509/keys.ts';
 import {
   isAfter,
   isAuthority,
@@ -16,7 +16,7 @@ import {
   shouldRule,
   signatureRules,
   timeProblem,
-} from './rule.js';
+} from './rule.ts';
 
 const stringTags = new Map<number, string>([
   [derTags.printableString, 'PrintableString'],

@@ -1,6 +1,6 @@
 // Lint rules for extensions (RFC 5280 4.2), including which of them must be critical.
 
-import { contextTag, derTags, readChildren, readOid, tryParseDer } from '../x509/der.js';
+import { contextTag, derTags, readChildren, readOid, tryParseDer } from '../x509/der.ts';
 import {
   anyExtendedKeyUsage,
   type ExtensionHolder,
@@ -13,8 +13,8 @@ import {
   readExtensionSequence,
   readExtensionValue,
   serverAuth,
-} from '../x509/extensions.js';
-import type { CertificateFields } from '../x509/fields.js';
+} from '../x509/extensions.ts';
+import type { CertificateFields } from '../x509/fields.ts';
 import {
   hasExtension,
   isAuthority,
@@ -25,7 +25,7 @@ import {
   type Rule,
   type Rules,
   shouldRule,
-} from './rule.js';
+} from './rule.ts';
 
 /**
  * Builds the rules for any list of extensions, whether of a certificate, a revocation list or one of its entries.

@@ -1,15 +1,15 @@
 // Checks certificates and revocation lists against RFC 5280, as far as it applies to a private CA.
 
-import { PkiError } from '../errors.js';
-import { readBytes } from '../files/read-files.js';
-import { describePemItems, parsePemItems } from '../x509/contents.js';
-import { DerError } from '../x509/der.js';
-import { type CertificateFields, readCertificateFields, readRevocationListFields } from '../x509/fields.js';
-import { authorityRules } from './authority-rules.js';
-import { certificateRules } from './certificate-rules.js';
-import { altNameRules, extensionRules } from './extension-rules.js';
-import { crlRules } from './list-rules.js';
-import type { Rule, Rules } from './rule.js';
+import { PkiError } from '../errors.ts';
+import { readBytes } from '../files/read-files.ts';
+import { describePemItems, parsePemItems } from '../x509/contents.ts';
+import { DerError } from '../x509/der.ts';
+import { type CertificateFields, readCertificateFields, readRevocationListFields } from '../x509/fields.ts';
+import { authorityRules } from './authority-rules.ts';
+import { certificateRules } from './certificate-rules.ts';
+import { altNameRules, extensionRules } from './extension-rules.ts';
+import { crlRules } from './list-rules.ts';
+import type { Rule, Rules } from './rule.ts';
 
 /** Every rule for certificates, in the order of RFC 5280. */
 export const certificateLintRules: Rules<CertificateFields> = {

@@ -1,9 +1,9 @@
 // Lint rules for revocation lists and their entries (RFC 5280 5).
 
-import { derTags, expectTag } from '../x509/der.js';
-import { findExtension, readExtensionValue } from '../x509/extensions.js';
-import type { CrlEntryFields, RevocationListFields } from '../x509/fields.js';
-import { authorityKeyIdRule, commonExtensionRules, criticalityRules } from './extension-rules.js';
+import { derTags, expectTag } from '../x509/der.ts';
+import { findExtension, readExtensionValue } from '../x509/extensions.ts';
+import type { CrlEntryFields, RevocationListFields } from '../x509/fields.ts';
+import { authorityKeyIdRule, commonExtensionRules, criticalityRules } from './extension-rules.ts';
 import {
   type Check,
   isAfter,
@@ -15,7 +15,7 @@ import {
   shouldRule,
   signatureRules,
   timeProblem,
-} from './rule.js';
+} from './rule.ts';
 
 const maxNumberOctets = 20;
 

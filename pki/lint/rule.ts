@@ -1,15 +1,15 @@
 // The types and helper functions that all lint rules share.
 
-import { derTags, readChildren, readValue, tryParseDer } from '../x509/der.js';
+import { derTags, readChildren, readValue, tryParseDer } from '../x509/der.ts';
 import {
   basicConstraints,
   type ExtensionHolder,
   type ExtensionName,
   findExtension,
   keyUsages,
-} from '../x509/extensions.js';
-import type { AlgorithmField, CertificateFields, SignedFields, TimeField } from '../x509/fields.js';
-import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
+} from '../x509/extensions.ts';
+import type { AlgorithmField, CertificateFields, SignedFields, TimeField } from '../x509/fields.ts';
+import { weakSignatureAlgorithms } from '../x509/signature-algorithms.ts';
 
 export interface Rule<Subject> {
   /** The section with the rule: `RFC 5280 4.1.2.2`. */

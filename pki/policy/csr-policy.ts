@@ -3,13 +3,13 @@
 // CA certificate is rejected, because its author would not get the certificate that they expect. Anything else that
 // exceeds the profile is ignored, with a note.
 
-import { command } from '../commands.js';
-import { quote } from '../files/text.js';
-import { type Certificate, keyMatchesCertificate } from '../x509/certificate.js';
-import { type CertificateRequest, subjectValues } from '../x509/csr.js';
-import type { RequestedName } from '../x509/csr-extensions.js';
-import { checkName } from '../x509/names.js';
-import { type Profile, profileName } from '../x509/profiles.js';
+import { command } from '../commands.ts';
+import { quote } from '../files/text.ts';
+import { type Certificate, keyMatchesCertificate } from '../x509/certificate.ts';
+import { type CertificateRequest, subjectValues } from '../x509/csr.ts';
+import type { RequestedName } from '../x509/csr-extensions.ts';
+import { checkName } from '../x509/names.ts';
+import { type Profile, profileName } from '../x509/profiles.ts';
 import {
   type FieldFinding,
   fieldFindings,
@@ -18,7 +18,7 @@ import {
   normalizeSubjectNames,
   rejectRequest,
   requestFindings,
-} from './policy.js';
+} from './policy.ts';
 
 const authorityUsages = ['keyCertSign', 'cRLSign'];
 

@@ -10,13 +10,13 @@ import {
 } from '@peculiar/asn1-x509';
 import type { Extension, GeneralNameType, KeyUsageFlags, Name } from '@peculiar/x509';
 import { IA5String } from 'asn1js';
-import type { Validity } from '../policy/policy.js';
-import { networkOctets, type Subtree } from '../x509/name-constraints.js';
-import type { NameKind, SubjectName } from '../x509/names.js';
-import { toPem } from '../x509/pem.js';
-import type { KeyUsage, Profile } from '../x509/profiles.js';
-import type { Signer, SigningKey } from './signer.js';
-import { x509 } from './x509.js';
+import type { Validity } from '../policy/policy.ts';
+import { networkOctets, type Subtree } from '../x509/name-constraints.ts';
+import type { NameKind, SubjectName } from '../x509/names.ts';
+import { toPem } from '../x509/pem.ts';
+import type { KeyUsage, Profile } from '../x509/profiles.ts';
+import type { Signer, SigningKey } from './signer.ts';
+import { x509 } from './x509.ts';
 
 /** The owner of a certificate. */
 export interface Subject {

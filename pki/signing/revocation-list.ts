@@ -11,12 +11,12 @@ import {
   Time,
 } from '@peculiar/asn1-x509';
 import type { Extension } from '@peculiar/x509';
-import type { CrlValidity, Revocation } from '../ledger/revocations.js';
-import { toPem } from '../x509/pem.js';
-import { reasonCodes } from '../x509/revocation-reasons.js';
-import { truncateToSeconds } from './certificate.js';
-import type { Signer } from './signer.js';
-import { x509 } from './x509.js';
+import type { CrlValidity, Revocation } from '../ledger/revocations.ts';
+import { toPem } from '../x509/pem.ts';
+import { reasonCodes } from '../x509/revocation-reasons.ts';
+import { truncateToSeconds } from './certificate.ts';
+import type { Signer } from './signer.ts';
+import { x509 } from './x509.ts';
 
 /** A revocation list in both encodings. etcd up to 3.5 reads PEM, and etcd from 3.6 on reads only DER. */
 export interface RevocationList {

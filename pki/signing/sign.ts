@@ -1,8 +1,8 @@
 // All signing operations, and the only entry point to the X.509 library.
 
-import type { CrlValidity, Revocation } from '../ledger/revocations.js';
-import { type AuthorityKey, isOnToken } from '../token/key.js';
-import { toPem } from '../x509/pem.js';
+import type { CrlValidity, Revocation } from '../ledger/revocations.ts';
+import { type AuthorityKey, isOnToken } from '../token/key.ts';
+import { toPem } from '../x509/pem.ts';
 import {
   buildCertificate,
   buildSubjectName,
@@ -11,10 +11,10 @@ import {
   type Subject,
   type Usages,
   usageExtensions,
-} from './certificate.js';
-import { buildCrl, type RevocationList } from './revocation-list.js';
-import { type Issuer, openSigner, type Signer, toSigningKey, toSigningKeyPair } from './signer.js';
-import { x509 } from './x509.js';
+} from './certificate.ts';
+import { buildCrl, type RevocationList } from './revocation-list.ts';
+import { type Issuer, openSigner, type Signer, toSigningKey, toSigningKeyPair } from './signer.ts';
+import { x509 } from './x509.ts';
 
 const signers = new Map<string, Promise<Signer>>();
 

@@ -5,9 +5,9 @@ import assert from 'node:assert/strict';
 import { sign, type webcrypto } from 'node:crypto';
 import type { Crypto } from '@peculiar/webcrypto';
 import type { Extension, X509Certificate } from '@peculiar/x509';
-import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken } from '../token/key.js';
-import { isMlDsa, type KeyType, publicKeyDer } from '../x509/keys.js';
-import { crypto, x509 } from './x509.js';
+import { type AuthorityKey, authorityKeyType, authorityPublicKey, isOnToken } from '../token/key.ts';
+import { isMlDsa, type KeyType, publicKeyDer } from '../x509/keys.ts';
+import { crypto, x509 } from './x509.ts';
 
 interface SigningAlgorithm {
   readonly name: string;

@@ -1,6 +1,6 @@
 // The part of PKCS#11 2.40 that we use. It is accessed through the optional package pkcs11js, a thin native layer over
 // the C functions. The types are declared here, because the package is not installed where it could not be built.
-import { PkiError } from '../errors.js';
+import { PkiError } from '../errors.ts';
 
 export type Handle = Buffer;
 

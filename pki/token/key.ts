@@ -1,8 +1,8 @@
 // Private keys on PKCS#11 tokens. The token signs; the key never leaves it.
 import { createHash, createPublicKey, type KeyObject } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { derTags, expectTag, readValue } from '../x509/der.js';
-import { type KeyType, keyTypeOf } from '../x509/keys.js';
+import { PkiError } from '../errors.ts';
+import { derTags, expectTag, readValue } from '../x509/der.ts';
+import { type KeyType, keyTypeOf } from '../x509/keys.ts';
 import {
   type Cryptoki,
   type Handle,
@@ -10,8 +10,8 @@ import {
   pkcs11Constants,
   pkcs11ErrorCode,
   type TokenInfo,
-} from './cryptoki.js';
-import { parseTokenUri, type TokenUri } from './uri.js';
+} from './cryptoki.ts';
+import { parseTokenUri, type TokenUri } from './uri.ts';
 
 const { attribute, object, keyType: keyTypes, mechanism, session: sessionFlags, result } = pkcs11Constants;
 

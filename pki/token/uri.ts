@@ -1,5 +1,5 @@
 // Parses URIs of keys on tokens: `pkcs11:token=NAME;object=NAME?module-path=/path.so` (RFC 7512).
-import { PkiError } from '../errors.js';
+import { PkiError } from '../errors.ts';
 
 /** Identifies a key on a token, and the PKCS#11 library that gives access to the token. */
 export interface TokenUri {

@@ -1,7 +1,7 @@
 // Checks a certificate chain as a server would present it.
 
 import type { X509Certificate } from 'node:crypto';
-import { buildChain } from '../x509/bundle.js';
+import { buildChain } from '../x509/bundle.ts';
 import {
   type AuthorityChain,
   type Certificate,
@@ -11,13 +11,13 @@ import {
   isSignedBy,
   publicKeyOf,
   toX509Certificate,
-} from '../x509/certificate.js';
-import { tryParseDer } from '../x509/der.js';
-import { basicConstraints } from '../x509/extensions.js';
-import { certificateFieldsOf } from '../x509/fields.js';
-import { nameConstraintViolations } from '../x509/name-constraints.js';
-import { renewAuthorityHint } from './dates.js';
-import { errorFinding, type Finding, warningFinding } from './finding.js';
+} from '../x509/certificate.ts';
+import { tryParseDer } from '../x509/der.ts';
+import { basicConstraints } from '../x509/extensions.ts';
+import { certificateFieldsOf } from '../x509/fields.ts';
+import { nameConstraintViolations } from '../x509/name-constraints.ts';
+import { renewAuthorityHint } from './dates.ts';
+import { errorFinding, type Finding, warningFinding } from './finding.ts';
 
 export interface ChainOptions {
   /** The certificates in the order of the file. */

@@ -1,16 +1,16 @@
 // Checks the key, usages and names of a certificate.
 
-import { type Certificate, isSignedBy, publicKeyOf } from '../x509/certificate.js';
-import { tryParseDer } from '../x509/der.js';
-import { extendedUsages, findExtension, isKnownExtension, keyUsages } from '../x509/extensions.js';
-import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
-import { describeKey, isMlDsa } from '../x509/keys.js';
-import { permitsName } from '../x509/name-constraints.js';
-import { checkName } from '../x509/names.js';
-import type { ExtendedUsage } from '../x509/profiles.js';
-import { weakSignatureAlgorithms } from '../x509/signature-algorithms.js';
-import { errorFinding, type Finding, warningFinding } from './finding.js';
-import { goSupportFindings } from './go-support.js';
+import { type Certificate, isSignedBy, publicKeyOf } from '../x509/certificate.ts';
+import { tryParseDer } from '../x509/der.ts';
+import { extendedUsages, findExtension, isKnownExtension, keyUsages } from '../x509/extensions.ts';
+import { type CertificateFields, certificateFieldsOf } from '../x509/fields.ts';
+import { describeKey, isMlDsa } from '../x509/keys.ts';
+import { permitsName } from '../x509/name-constraints.ts';
+import { checkName } from '../x509/names.ts';
+import type { ExtendedUsage } from '../x509/profiles.ts';
+import { weakSignatureAlgorithms } from '../x509/signature-algorithms.ts';
+import { errorFinding, type Finding, warningFinding } from './finding.ts';
+import { goSupportFindings } from './go-support.ts';
 
 export type CertificateUse = 'server' | 'peer' | 'client' | 'authority';
 

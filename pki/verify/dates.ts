@@ -1,7 +1,7 @@
-import { command } from '../commands.js';
-import type { Certificate } from '../x509/certificate.js';
-import { dayMs } from '../x509/certificate.js';
-import type { Finding } from './finding.js';
+import { command } from '../commands.ts';
+import type { Certificate } from '../x509/certificate.ts';
+import { dayMs } from '../x509/certificate.ts';
+import type { Finding } from './finding.ts';
 
 const maxRenewalDays = 30;
 

@@ -2,10 +2,10 @@
 // are those of its parser.go.
 
 import { isIP } from 'node:net';
-import { quote } from '../files/text.js';
-import { type DerValue, derTags, hasLargeArc, readChildren, readValues } from '../x509/der.js';
-import { extensionName, findExtension, generalNameTags, readExtensionSequence } from '../x509/extensions.js';
-import { attributesOf, type CertificateFields } from '../x509/fields.js';
+import { quote } from '../files/text.ts';
+import { type DerValue, derTags, hasLargeArc, readChildren, readValues } from '../x509/der.ts';
+import { extensionName, findExtension, generalNameTags, readExtensionSequence } from '../x509/extensions.ts';
+import { attributesOf, type CertificateFields } from '../x509/fields.ts';
 
 /** Completes the sentences "the certificate has …" and "have it issued again with …". */
 export interface Obstacle {

@@ -1,16 +1,16 @@
 // Finds certificates that OpenSSL accepts but Go's crypto/x509 rejects. etcd, etcdctl and Kubernetes are written in Go.
 
-import { type Certificate, isSignedBy } from '../x509/certificate.js';
-import { derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.js';
-import { type CertificateFields, certificateFieldsOf } from '../x509/fields.js';
+import { type Certificate, isSignedBy } from '../x509/certificate.ts';
+import { derTags, readChildren, readOid, readValue, tryParseDer } from '../x509/der.ts';
+import { type CertificateFields, certificateFieldsOf } from '../x509/fields.ts';
 import {
   hasUsualPssParameters,
   pssAlgorithm,
   signatureAlgorithms,
   weakSignatureAlgorithms,
-} from '../x509/signature-algorithms.js';
-import { errorFinding, type Finding } from './finding.js';
-import { type Obstacle, parserObstacle } from './go-parser.js';
+} from '../x509/signature-algorithms.ts';
+import { errorFinding, type Finding } from './finding.ts';
+import { type Obstacle, parserObstacle } from './go-parser.ts';
 
 function signatureObstacle({ algorithm: { oid, whole } }: CertificateFields): Obstacle | undefined {
   // Weak algorithms have their own finding.

@@ -1,11 +1,11 @@
 // Checks a certificate file, its key and its chain.
 
-import type { KeyPairPaths } from '../bundles/key-pair.js';
-import { PkiError } from '../errors.js';
-import { readText } from '../files/read-files.js';
-import { buildChain, parseCertificates, readCertificateBytes, trustAnchorComment } from '../x509/bundle.js';
-import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.js';
-import { type ChainOptions, chainFindings, leafOf } from './chain.js';
+import type { KeyPairPaths } from '../bundles/key-pair.ts';
+import { PkiError } from '../errors.ts';
+import { readText } from '../files/read-files.ts';
+import { buildChain, parseCertificates, readCertificateBytes, trustAnchorComment } from '../x509/bundle.ts';
+import { type Certificate, issuersOf, parseCertificate } from '../x509/certificate.ts';
+import { type ChainOptions, chainFindings, leafOf } from './chain.ts';
 import {
   authorityUsageFindings,
   type CertificateExpectations,
@@ -15,16 +15,16 @@ import {
   strengthFindings,
   subjectFindings,
   usageFindings,
-} from './content.js';
-import { dateFindings, daysLeft } from './dates.js';
-import { errorFinding, type Finding } from './finding.js';
+} from './content.ts';
+import { dateFindings, daysLeft } from './dates.ts';
+import { errorFinding, type Finding } from './finding.ts';
 import {
   keyFindings,
   keyPermissionFindings,
   serverPemFindings,
   unreadableFileFinding,
   writableFindings,
-} from './key-file.js';
+} from './key-file.ts';
 import {
   acceptRecordedSignature,
   type LedgerLookup,
@@ -32,7 +32,7 @@ import {
   type ParsedCrl,
   revocationFindings,
   revokedIssuerFindings,
-} from './revocation.js';
+} from './revocation.ts';
 
 export interface InspectCertificateOptions extends CertificateExpectations {
   readonly certificate: string;

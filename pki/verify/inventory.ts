@@ -3,14 +3,14 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { PkiError } from '../errors.js';
-import { withFileErrors } from '../files/file-errors.js';
-import { isFolder, readBytes } from '../files/read-files.js';
-import { buildChain, certificatesFromItems } from '../x509/bundle.js';
-import { type Certificate, isRoot, keyMatchesCertificate } from '../x509/certificate.js';
-import { type PemItem, parsePemItems } from '../x509/contents.js';
-import { toPem } from '../x509/pem.js';
-import { isCrlSignedBy } from './revocation.js';
+import { PkiError } from '../errors.ts';
+import { withFileErrors } from '../files/file-errors.ts';
+import { isFolder, readBytes } from '../files/read-files.ts';
+import { buildChain, certificatesFromItems } from '../x509/bundle.ts';
+import { type Certificate, isRoot, keyMatchesCertificate } from '../x509/certificate.ts';
+import { type PemItem, parsePemItems } from '../x509/contents.ts';
+import { toPem } from '../x509/pem.ts';
+import { isCrlSignedBy } from './revocation.ts';
 
 export interface InventoryFile {
   /** The absolute path. */

@@ -1,11 +1,11 @@
 import { dirname } from 'node:path';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { quote as shellWord } from 'shlex';
-import { PkiError } from '../errors.js';
-import { maxTextSize, modeOf, readBytes, textOfFile } from '../files/read-files.js';
-import { hasUtf16Bom } from '../files/text.js';
-import { type Certificate, keyPemMatches } from '../x509/certificate.js';
-import { errorFinding, type Finding, warningFinding } from './finding.js';
+import { PkiError } from '../errors.ts';
+import { maxTextSize, modeOf, readBytes, textOfFile } from '../files/read-files.ts';
+import { hasUtf16Bom } from '../files/text.ts';
+import { type Certificate, keyPemMatches } from '../x509/certificate.ts';
+import { errorFinding, type Finding, warningFinding } from './finding.ts';
 
 /** Checks that the key exists, belongs to the certificate, and can only be read by its owner. */
 export async function keyFindings(leaf: Certificate | undefined, path: string): Promise<Finding[]> {

@@ -1,10 +1,10 @@
 // Decides whether a revocation file from an untrusted source may replace the one in use.
 
-import type { Certificate } from '../x509/certificate.js';
-import { derTags, tryParseDer } from '../x509/der.js';
-import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
-import { toPem } from '../x509/pem.js';
-import { isCrlSignedBy } from './revocation.js';
+import type { Certificate } from '../x509/certificate.ts';
+import { derTags, tryParseDer } from '../x509/der.ts';
+import { type RevocationListFields, readRevocationListFields } from '../x509/fields.ts';
+import { toPem } from '../x509/pem.ts';
+import { isCrlSignedBy } from './revocation.ts';
 
 const crlNumberOid = '2.5.29.20';
 

@@ -1,24 +1,24 @@
 // Reads and checks revocation lists.
 
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { readBytes } from '../files/read-files.js';
-import type { LedgerEntry, RevocationEntry } from '../ledger/entry.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { readBytes } from '../files/read-files.ts';
+import type { LedgerEntry, RevocationEntry } from '../ledger/entry.ts';
 import {
   type Certificate,
   haveSameKey,
   isSignedBy,
   rememberSignature,
   toX509Certificate,
-} from '../x509/certificate.js';
-import { DerError, derTags, readChildren, readValue, tryParseDer } from '../x509/der.js';
-import { findExtension } from '../x509/extensions.js';
-import { type RevocationListFields, readRevocationListFields } from '../x509/fields.js';
-import { decodeToDer, parsePemBlocks } from '../x509/pem.js';
-import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.js';
-import { pssAlgorithm, verifyPssSignature, verifySignature } from '../x509/signature-algorithms.js';
-import { TextCache } from '../x509/text-cache.js';
-import { errorFinding, type Finding } from './finding.js';
+} from '../x509/certificate.ts';
+import { DerError, derTags, readChildren, readValue, tryParseDer } from '../x509/der.ts';
+import { findExtension } from '../x509/extensions.ts';
+import { type RevocationListFields, readRevocationListFields } from '../x509/fields.ts';
+import { decodeToDer, parsePemBlocks } from '../x509/pem.ts';
+import { reasonCodes, revocationReasons } from '../x509/revocation-reasons.ts';
+import { pssAlgorithm, verifyPssSignature, verifySignature } from '../x509/signature-algorithms.ts';
+import { TextCache } from '../x509/text-cache.ts';
+import { errorFinding, type Finding } from './finding.ts';
 
 /** The size limit for a revocation list, in bytes. It is enough for about a million entries. */
 const maxListSize = 67_108_864;

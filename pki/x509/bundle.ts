@@ -1,9 +1,9 @@
 // Reads a certificate with its key, intermediates and CA.
 
 import type { KeyObject } from 'node:crypto';
-import { command } from '../commands.js';
-import { PkiError } from '../errors.js';
-import { readBytes, readWholeFile } from '../files/read-files.js';
+import { command } from '../commands.ts';
+import { PkiError } from '../errors.ts';
+import { readBytes, readWholeFile } from '../files/read-files.ts';
 import {
   type Certificate,
   findParsedCertificate,
@@ -11,10 +11,10 @@ import {
   keyMatchesCertificate,
   parseCertificate,
   toX509Certificate,
-} from './certificate.js';
-import { describePemItems, type PemItem, parsePemItems } from './contents.js';
-import { keyFromPem, keyToPem } from './keys.js';
-import { toPem } from './pem.js';
+} from './certificate.ts';
+import { describePemItems, type PemItem, parsePemItems } from './contents.ts';
+import { keyFromPem, keyToPem } from './keys.ts';
+import { toPem } from './pem.ts';
 
 export interface BundlePaths {
   /** The certificate in PEM or DER, optionally followed by intermediates. */

@@ -2,11 +2,11 @@
 // of the library that signs our certificates.
 
 import { createPrivateKey, hash, type KeyObject, X509Certificate } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.js';
-import { checkName, type NameKind, type SubjectName } from './names.js';
-import type { ExtendedUsage } from './profiles.js';
-import { TextCache } from './text-cache.js';
+import { PkiError } from '../errors.ts';
+import { type KeyType, keyFromPem, keyTypeOf, publicKeyDer } from './keys.ts';
+import { checkName, type NameKind, type SubjectName } from './names.ts';
+import type { ExtendedUsage } from './profiles.ts';
+import { TextCache } from './text-cache.ts';
 
 /** The content of a certificate, as plain data. */
 export interface Certificate {

@@ -1,10 +1,10 @@
 // Recognises certificates, revocation lists, keys and requests by their content, in any of the usual containers.
 
 import { quote as shellWord } from 'shlex';
-import { PkiError } from '../errors.js';
-import { contextTag, DerError, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
-import { looksLikeRevocationList } from './fields.js';
-import { type PemBlock, type PemReadOptions, parsePemBlocks } from './pem.js';
+import { PkiError } from '../errors.ts';
+import { contextTag, DerError, derTags, expectTag, readChildren, readOid, readValue } from './der.ts';
+import { looksLikeRevocationList } from './fields.ts';
+import { type PemBlock, type PemReadOptions, parsePemBlocks } from './pem.ts';
 
 export type PemItemKind = 'certificate' | 'revocation list' | 'key' | 'request' | 'other';
 

@@ -1,7 +1,7 @@
 // Parses the extensions requested in a CSR.
 
 import { isIP } from 'node:net';
-import { DerError, type DerValue, decodeAscii } from './der.js';
+import { DerError, type DerValue, decodeAscii } from './der.ts';
 import {
   basicConstraints,
   type ExtensionHolder,
@@ -11,9 +11,9 @@ import {
   generalNameTags,
   keyUsages,
   readExtensionSequence,
-} from './extensions.js';
-import { readExtensions } from './fields.js';
-import type { NameKind } from './names.js';
+} from './extensions.ts';
+import { readExtensions } from './fields.ts';
+import type { NameKind } from './names.ts';
 
 /** A requested name, neither checked nor normalised. */
 export interface RequestedName {

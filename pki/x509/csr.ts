@@ -1,8 +1,8 @@
 // Parses certificate signing requests (CSRs; PKCS #10, RFC 2986): the subject, the extensions and the public key. It
 // also checks that the request was signed with the matching private key.
 import { createPublicKey, type KeyObject } from 'node:crypto';
-import { PkiError } from '../errors.js';
-import { type RequestedExtensions, readRequestedExtensions } from './csr-extensions.js';
+import { PkiError } from '../errors.ts';
+import { type RequestedExtensions, readRequestedExtensions } from './csr-extensions.ts';
 import {
   contextTag,
   DerError,
@@ -13,15 +13,15 @@ import {
   readDerString,
   readOid,
   readValue,
-} from './der.js';
-import { decodeToDer, toPem } from './pem.js';
+} from './der.ts';
+import { decodeToDer, toPem } from './pem.ts';
 import {
   pssAlgorithm,
   signatureAlgorithms,
   verifyPssSignature,
   verifySignature,
   weakSignatureAlgorithms,
-} from './signature-algorithms.js';
+} from './signature-algorithms.ts';
 
 /** A field of the subject, unchanged. */
 interface SubjectField {

@@ -1,6 +1,6 @@
 // The extensions of certificates, revocation lists and CSRs: their object identifiers, and parsers of their values.
-import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
-import type { ExtensionField } from './fields.js';
+import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.ts';
+import type { ExtensionField } from './fields.ts';
 
 /** The object identifiers of extensions, by their names in RFC 5280. */
 export const extensionOids = {

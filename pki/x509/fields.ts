@@ -1,8 +1,8 @@
 // Parses the common parts of certificates and revocation lists (RFC 5280 4.1, 5.1), without checking their values.
 
-import { toX509Certificate } from './certificate.js';
-import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.js';
-import { TextCache } from './text-cache.js';
+import { toX509Certificate } from './certificate.ts';
+import { contextTag, DerError, type DerValue, derTags, expectTag, readChildren, readOid, readValue } from './der.ts';
+import { TextCache } from './text-cache.ts';
 
 export interface AlgorithmField {
   readonly oid: string;

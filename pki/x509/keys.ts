@@ -3,12 +3,12 @@
 
 import { createHash, createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
-import { PkiError } from '../errors.js';
-import { derKeyHint } from '../files/text.js';
-import { type KeyType, keyTypes, mlDsaKeyTypes } from '../key-types.js';
-import { isSingleLinePem, rewrapPemCommand, toPem } from './pem.js';
+import { PkiError } from '../errors.ts';
+import { derKeyHint } from '../files/text.ts';
+import { type KeyType, keyTypes, mlDsaKeyTypes } from '../key-types.ts';
+import { isSingleLinePem, rewrapPemCommand, toPem } from './pem.ts';
 
-export { classicalKeyTypes, defaultKeyType, type KeyType, keyTypes, mlDsaKeyTypes } from '../key-types.js';
+export { classicalKeyTypes, defaultKeyType, type KeyType, keyTypes, mlDsaKeyTypes } from '../key-types.ts';
 
 export const isMlDsa = (type: string | undefined): boolean => mlDsaKeyTypes.some((each) => each === type);
 

@@ -2,11 +2,11 @@
 // anything is signed.
 
 import { isIP } from 'node:net';
-import { quote } from '../files/text.js';
-import { contextTag, type DerValue, derTags, expectTag, readValues } from './der.js';
-import { findExtension, readExtensionSequence } from './extensions.js';
-import { certificateFieldsOf } from './fields.js';
-import { checkName, type SubjectName } from './names.js';
+import { quote } from '../files/text.ts';
+import { contextTag, type DerValue, derTags, expectTag, readValues } from './der.ts';
+import { findExtension, readExtensionSequence } from './extensions.ts';
+import { certificateFieldsOf } from './fields.ts';
+import { checkName, type SubjectName } from './names.ts';
 
 /** A domain with its subdomains, or a network: `example.org`, `10.0.0.0/8`, `::1/128`. */
 export interface Subtree {

@@ -1,6 +1,6 @@
 // Parses PEM (RFC 7468). Where one block is expected, the file must have exactly one, with the expected label.
 import { quote as shellWord } from 'shlex';
-import { PkiError, type PkiErrorCode } from '../errors.js';
+import { PkiError, type PkiErrorCode } from '../errors.ts';
 
 /** The expected PEM content, and the error code to throw otherwise. */
 export interface PemReadOptions {

@@ -1,5 +1,5 @@
 // The certificate profiles: what each kind of certificate may contain.
-import type { NameKind } from './names.js';
+import type { NameKind } from './names.ts';
 
 /** The built-in profiles for members and clients. */
 export const leafProfiles = [

@@ -1,6 +1,6 @@
 // Signature algorithms of certificates, CSRs and revocation lists, by object identifier.
 import { constants, createHash, type KeyObject, verify } from 'node:crypto';
-import { contextTag, type DerValue, derTags, readChildren, readOid, readValue } from './der.js';
+import { contextTag, type DerValue, derTags, readChildren, readOid, readValue } from './der.ts';
 
 /** The supported algorithms by object identifier, each with its key type and Node's name for its digest. */
 export const signatureAlgorithms: Readonly<Record<string, readonly [keyType: string, digest: string | null]>> = {

@@ -1,4 +1,4 @@
-import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName } from './prometheus.js';
+import { etcdJobName, labelSelector, type MonitoredCluster, nodeExporterJobName } from './prometheus.ts';
 
 interface Threshold {
   readonly color: 'green' | 'orange' | 'red';

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { quoteShellIfNeeded } from '../quoting.js';
+import { quoteShellIfNeeded } from '../quoting.ts';
 
 /** The first line of prometheus.yml. A later run uses it to recognise the file as its own. */
 export const monitoringFileHeader = '# written by quorate monitoring; file names are relative to this folder';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { formatConsoleLine, jsonLogger } from '../../cluster/logger.js';
+import { formatConsoleLine, jsonLogger } from '../../cluster/logger.ts';
 
 test('a log line is JSON with level, time, message and fields; ids are hexadecimal', (t) => {
   const lines: string[] = [];

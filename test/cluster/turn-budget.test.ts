@@ -1,5 +1,5 @@
 import test from 'ava';
-import { TurnBudget } from '../../cluster/turn-budget.js';
+import { TurnBudget } from '../../cluster/turn-budget.ts';
 
 /**
  * Runs jobs of four steps on a simulated clock. Returns the jobs in the order of their steps, and the steps in each

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { WriteDebt } from '../../cluster/write-debt.js';
+import { WriteDebt } from '../../cluster/write-debt.ts';
 
 /** @param done - how much of a payment the job does */
 function createDebt(done = (work: number): number => work) {

@@ -1,6 +1,6 @@
 // Who can do what after a sequence of commands, as the manual describes it. It shares no code with Quorate.
 
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 export const operations = ['read', 'write'] as const;
 type Operation = (typeof operations)[number];

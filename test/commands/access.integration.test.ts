@@ -1,10 +1,10 @@
 // Needs its own process: it takes minutes.
 
 import test from 'ava';
-import { shared } from '../support/shared-fixture.js';
-import { findProblemsOfRow } from './columns.js';
-import { localFixture } from './fixture.js';
-import { accessRows } from './rows.js';
+import { shared } from '../support/shared-fixture.ts';
+import { findProblemsOfRow } from './columns.ts';
+import { localFixture } from './fixture.ts';
+import { accessRows } from './rows.ts';
 
 const fixtureOf = shared(localFixture);
 

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
-import type { ParsedCommand } from '../../wizard/ui/cli/command.js';
-import { commandOf } from './columns.js';
-import { accessRows, clusterRows, hostRows, withoutRow } from './rows.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.ts';
+import type { ParsedCommand } from '../../wizard/ui/cli/command.ts';
+import { commandOf } from './columns.ts';
+import { accessRows, clusterRows, hostRows, withoutRow } from './rows.ts';
 
 /** A switch selects a mode, apart from those that all commands share. */
 function modesOf({ name, options = {} }: ParsedCommand): string[] {

@@ -2,14 +2,14 @@
 
 import { readdirSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
-import type { ParsedCommand } from '../../wizard/ui/cli/command.js';
-import { digests, readTree } from '../lifecycle/processes.js';
-import { freePort } from '../support/ports.js';
-import type { Ended } from '../support/quorate.js';
-import { changesBetween } from '../support/refusals.js';
-import type { Fixture, Observation, RunOptions } from './fixture.js';
-import type { Row } from './rows.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.ts';
+import type { ParsedCommand } from '../../wizard/ui/cli/command.ts';
+import { digests, readTree } from '../lifecycle/processes.ts';
+import { freePort } from '../support/ports.ts';
+import type { Ended } from '../support/quorate.ts';
+import { changesBetween } from '../support/refusals.ts';
+import type { Fixture, Observation, RunOptions } from './fixture.ts';
+import type { Row } from './rows.ts';
 
 type Column = (fixture: Fixture, row: Row) => Promise<readonly string[]>;
 

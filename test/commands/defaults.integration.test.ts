@@ -5,14 +5,14 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { parsePlanText } from '../../wizard/plan/parse.js';
-import { defaultPlan, localPorts, type Plan } from '../../wizard/plan/plan.js';
-import { temporaryFolder } from '../support/folders.js';
-import { checkAndStopAtEnd } from '../support/local-cluster.js';
-import { main, quorate, runHere } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
-import { film, withoutChances } from '../support/screens.js';
-import { openPane } from '../support/tmux.js';
+import { parsePlanText } from '../../wizard/plan/parse.ts';
+import { defaultPlan, localPorts, type Plan } from '../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { checkAndStopAtEnd } from '../support/local-cluster.ts';
+import { main, quorate, runHere } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
+import { film, withoutChances } from '../support/screens.ts';
+import { openPane } from '../support/tmux.ts';
 
 const { serial: test } = requires('tmux', 'etcdctl');
 

@@ -2,13 +2,13 @@
 
 import type { ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
-import type { AccessDifference } from '../../wizard/access/access-difference.js';
-import { asUser, isAllowed } from '../support/etcdctl.js';
-import { rootClient, type TestCluster } from '../support/local-cluster.js';
-import { prepared } from '../support/prepared-cluster.js';
-import { requires } from '../support/required-tools.js';
-import { sized } from '../support/size.js';
-import { AccessModel, operations, roleLines, sampleKeys, sampleSequences } from './access-model.js';
+import type { AccessDifference } from '../../wizard/access/access-difference.ts';
+import { asUser, isAllowed } from '../support/etcdctl.ts';
+import { rootClient, type TestCluster } from '../support/local-cluster.ts';
+import { prepared } from '../support/prepared-cluster.ts';
+import { requires } from '../support/required-tools.ts';
+import { sized } from '../support/size.ts';
+import { AccessModel, operations, roleLines, sampleKeys, sampleSequences } from './access-model.ts';
 
 type Table = ReadonlyMap<string, string>;
 

@@ -3,18 +3,18 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { readAccess } from '../../wizard/access/live.js';
-import { journalFolderIn } from '../../wizard/access/records/journal.js';
-import { acceptsConnections } from '../../wizard/members/client/health.js';
-import { stopAllMembers } from '../../wizard/members/runtime/local/member-process.js';
-import { Portal } from '../../wizard/portal/server/portal.js';
-import { temporaryFolder } from '../support/folders.js';
-import { appliedCluster, rootClient, type TestCluster } from '../support/local-cluster.js';
-import { freePort } from '../support/ports.js';
-import { execute } from '../support/programs.js';
-import { type Ended, quorate, runHere } from '../support/quorate.js';
-import { fingerprintsIn } from '../support/refusals.js';
-import { deviceOf, newKey } from '../wizard/access/admission/world.js';
+import { readAccess } from '../../wizard/access/live.ts';
+import { journalFolderIn } from '../../wizard/access/records/journal.ts';
+import { acceptsConnections } from '../../wizard/members/client/health.ts';
+import { stopAllMembers } from '../../wizard/members/runtime/local/member-process.ts';
+import { Portal } from '../../wizard/portal/server/portal.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../support/local-cluster.ts';
+import { freePort } from '../support/ports.ts';
+import { execute } from '../support/programs.ts';
+import { type Ended, quorate, runHere } from '../support/quorate.ts';
+import { fingerprintsIn } from '../support/refusals.ts';
+import { deviceOf, newKey } from '../wizard/access/admission/world.ts';
 
 const passphrase = 'the right passphrase';
 

@@ -1,6 +1,6 @@
-import type { Ended } from '../support/quorate.js';
-import { commandOf } from './columns.js';
-import { accessRows, clusterRows, hostRows } from './rows.js';
+import type { Ended } from '../support/quorate.ts';
+import { commandOf } from './columns.ts';
+import { accessRows, clusterRows, hostRows } from './rows.ts';
 
 const rows = [...accessRows, ...clusterRows, ...hostRows, { line: 'member replace m1' }];
 

@@ -1,15 +1,15 @@
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { programOf, withCommandHost } from '../servers/quorate.js';
-import { bootServers, onServersWith } from '../servers/servers.js';
-import { clientOf, folderWithPlan } from '../servers/site.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { fingerprintsIn } from '../support/refusals.js';
-import { findProblemsOfRow } from './columns.js';
-import { encryptCaKeys, environmentFor, type Fixture } from './fixture.js';
-import { hostRows } from './rows.js';
+import { programOf, withCommandHost } from '../servers/quorate.ts';
+import { bootServers, onServersWith } from '../servers/servers.ts';
+import { clientOf, folderWithPlan } from '../servers/site.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { fingerprintsIn } from '../support/refusals.ts';
+import { findProblemsOfRow } from './columns.ts';
+import { encryptCaKeys, environmentFor, type Fixture } from './fixture.ts';
+import { hostRows } from './rows.ts';
 
 /** One member of etcd on a booted host. */
 async function hostFixture(t: ExecutionContext): Promise<Fixture> {

@@ -5,13 +5,13 @@ import { appendFileSync, copyFileSync, readdirSync, readFileSync, rmSync, writeF
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
-import { testEngine } from '../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
-import { type Ended, runHere, runHint } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
-import { shared } from '../support/shared-fixture.js';
+import { testEngine } from '../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { appliedCluster, type TestCluster } from '../support/local-cluster.ts';
+import { type Ended, runHere, runHint } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
+import { shared } from '../support/shared-fixture.ts';
 
 const { serial } = requires('etcdctl');
 

@@ -1,12 +1,12 @@
 // The ways in which an administrator enters a request for access.
 
 import { writeFileSync } from 'node:fs';
-import { openCluster } from '../../wizard/index.js';
-import type { Plan } from '../../wizard/plan/plan.js';
-import type { Dialogue } from '../../wizard/ui/cli/prompts/dialogue.js';
-import type { Answers } from '../../wizard/ui/cli/prompts/question.js';
-import { additionDialogue, invitationDialogue } from '../../wizard/ui/cli/prompts/user-dialogues.js';
-import { laterPrefix, type Permission, type Request } from './requests-model.js';
+import { openCluster } from '../../wizard/index.ts';
+import type { Plan } from '../../wizard/plan/plan.ts';
+import type { Dialogue } from '../../wizard/ui/cli/prompts/dialogue.ts';
+import type { Answers } from '../../wizard/ui/cli/prompts/question.ts';
+import { additionDialogue, invitationDialogue } from '../../wizard/ui/cli/prompts/user-dialogues.ts';
+import { laterPrefix, type Permission, type Request } from './requests-model.ts';
 
 export interface Desk {
   readonly dir: string;

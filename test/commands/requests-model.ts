@@ -1,6 +1,6 @@
 // Requests for access, and what each has to result in. It shares no code with Quorate.
 
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 const prefixes = ['/a/', '/a/b/', '/c/'] as const;
 

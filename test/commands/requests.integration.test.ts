@@ -4,12 +4,12 @@ import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
 import type { EtcdClient } from '#cluster';
-import { accessOf } from '../../wizard/ui/interview/questions/user-groups.js';
-import { plannedCluster, rootClient } from '../support/local-cluster.js';
-import { freePorts } from '../support/ports.js';
-import { sized } from '../support/size.js';
-import { readPlan } from '../wizard/decisions/fixtures.js';
-import { answersTo, type Desk, grantLater, routes } from './request-routes.js';
+import { accessOf } from '../../wizard/ui/interview/questions/user-groups.ts';
+import { plannedCluster, rootClient } from '../support/local-cluster.ts';
+import { freePorts } from '../support/ports.ts';
+import { sized } from '../support/size.ts';
+import { readPlan } from '../wizard/decisions/fixtures.ts';
+import { answersTo, type Desk, grantLater, routes } from './request-routes.ts';
 import {
   cellsOf,
   existingRoles,
@@ -17,7 +17,7 @@ import {
   type Permission,
   permissionsOf,
   sampleRequests,
-} from './requests-model.js';
+} from './requests-model.ts';
 
 /** Reads from the store what roles allow, and until which day if a user has them. */
 async function storedCells({ auth }: EtcdClient, roles: readonly string[], user = ''): Promise<string[]> {

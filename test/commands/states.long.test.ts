@@ -1,12 +1,12 @@
 // Runs every command in the states in which a cluster can't do everything. See README.md.
 
 import test, { type ExecutionContext } from 'ava';
-import { onServersWith } from '../servers/servers.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import type { Ended } from '../support/quorate.js';
-import { commandOf } from './columns.js';
-import { accessRows, clusterRows, hostRows, type Row } from './rows.js';
-import { adoptedCluster, clusterWithHostDown, ownCluster, type State } from './states.js';
+import { onServersWith } from '../servers/servers.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import type { Ended } from '../support/quorate.ts';
+import { commandOf } from './columns.ts';
+import { accessRows, clusterRows, hostRows, type Row } from './rows.ts';
+import { adoptedCluster, clusterWithHostDown, ownCluster, type State } from './states.ts';
 
 const reports = [
   ...['plan', 'plan --live', 'plan --offline', 'status', 'doctor', 'compact', 'defrag', 'cert list', 'user list'],

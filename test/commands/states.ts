@@ -3,19 +3,19 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { stopAllMembers } from '../../wizard/members/runtime/local/member-process.js';
-import { stopBackgroundPortal } from '../../wizard/operations/portal/background.js';
-import { HandMadeCluster } from '../lifecycle/adopted/hand-made.js';
-import type { Setup } from '../lifecycle/adopted/setup.js';
-import { programOf, withCommandHost } from '../servers/quorate.js';
-import { bootServers } from '../servers/servers.js';
-import { folderWithPlan } from '../servers/site.js';
-import { temporaryFolder } from '../support/folders.js';
-import { plannedCluster } from '../support/local-cluster.js';
-import { freePort } from '../support/ports.js';
-import { execute } from '../support/programs.js';
-import { type Ended, runHere } from '../support/quorate.js';
-import { inHome } from './fixture.js';
+import { stopAllMembers } from '../../wizard/members/runtime/local/member-process.ts';
+import { stopBackgroundPortal } from '../../wizard/operations/portal/background.ts';
+import { HandMadeCluster } from '../lifecycle/adopted/hand-made.ts';
+import type { Setup } from '../lifecycle/adopted/setup.ts';
+import { programOf, withCommandHost } from '../servers/quorate.ts';
+import { bootServers } from '../servers/servers.ts';
+import { folderWithPlan } from '../servers/site.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { plannedCluster } from '../support/local-cluster.ts';
+import { freePort } from '../support/ports.ts';
+import { execute } from '../support/programs.ts';
+import { type Ended, runHere } from '../support/quorate.ts';
+import { inHome } from './fixture.ts';
 
 export interface State {
   /** Runs a command with `--yes`. FILES and SECOND stand for a folder and a free address. */

@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import test from 'ava';
-import { startOurs } from '../differential/servers.js';
-import { readMarks } from './marks.js';
-import { remarked } from './remarks.js';
-import { rows } from './rows.js';
-import { conformanceTable } from './table.js';
+import { startOurs } from '../differential/servers.ts';
+import { readMarks } from './marks.ts';
+import { remarked } from './remarks.ts';
+import { rows } from './rows.ts';
+import { conformanceTable } from './table.ts';
 
-const page = new URL('../../../test/conformance/README.md', import.meta.url);
+const page = new URL('README.md', import.meta.url);
 const marks = readMarks();
 const nameOf = ({ service, method, option }: (typeof rows)[number]): string =>
   `${service}.${method} ${option}`.trimEnd();

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Row } from './rows.js';
+import type { Row } from './rows.ts';
 
 // Tests say what of the API they judge by etcd's own answers, in comments:
 //
@@ -9,7 +9,7 @@ import type { Row } from './rows.js';
 //
 // `{*}`: with all of its options; a name in braces also stands for all options below it.
 
-const tests = fileURLToPath(new URL('../../../test', import.meta.url));
+const tests = fileURLToPath(new URL('..', import.meta.url));
 const mark = /^\s*(?:\/\/|#) conformance: (.+)$/gm;
 
 /** Which test files judge what. */

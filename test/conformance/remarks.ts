@@ -1,4 +1,4 @@
-import type { Row } from './rows.js';
+import type { Row } from './rows.ts';
 
 const fromSource = (since: string): string => `follows the source of etcd ${since}; not compared with a running etcd`;
 

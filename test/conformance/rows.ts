@@ -1,6 +1,6 @@
 import protobuf from 'protobufjs';
 import { descriptors } from '../../cluster/wire/generated/descriptors.js';
-import { methodsOf } from '../cluster/wire/protos.js';
+import { methodsOf } from '../cluster/wire/protos.ts';
 
 /** With the names as they stand in the .proto files. */
 const protos = protobuf.Root.fromJSON(descriptors);

@@ -1,6 +1,6 @@
-import type { Marks } from './marks.js';
-import { remarkOn } from './remarks.js';
-import type { Row } from './rows.js';
+import type { Marks } from './marks.ts';
+import { remarkOn } from './remarks.ts';
+import type { Row } from './rows.ts';
 
 const head = `# API conformance
 

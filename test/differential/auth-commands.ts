@@ -1,5 +1,5 @@
-import { fc } from '../support/fast-check.js';
-import { type KeyCommand, keyCommand } from './key-commands.js';
+import { fc } from '../support/fast-check.ts';
+import { type KeyCommand, keyCommand } from './key-commands.ts';
 
 // What can be asked of users and roles, and of keys in somebody's name, as data.
 

@@ -1,10 +1,10 @@
-import { requires } from '../support/required-tools.js';
-import { askAuth, forgetAuth } from './auth.js';
-import { authCommand, secured } from './auth-commands.js';
-import { isAsked } from './not-asked.js';
-import { checkSequences } from './property.js';
-import { age, Sequence } from './sequence.js';
-import { startBoth } from './servers.js';
+import { requires } from '../support/required-tools.ts';
+import { askAuth, forgetAuth } from './auth.ts';
+import { authCommand, secured } from './auth-commands.ts';
+import { isAsked } from './not-asked.ts';
+import { checkSequences } from './property.ts';
+import { age, Sequence } from './sequence.ts';
+import { startBoth } from './servers.ts';
 
 // conformance: Auth.AuthEnable Auth.Authenticate{*} Auth.UserAdd{name password options} Auth.UserGet{*} Auth.UserList
 // conformance: Auth.UserDelete{*} Auth.UserChangePassword{name password} Auth.UserGrantRole{*} Auth.UserRevokeRole{*}

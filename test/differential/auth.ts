@@ -1,7 +1,7 @@
-import { authMethods } from '../../cluster/wire/services.js';
-import { type AuthCommand, type Change, password, type SignIn } from './auth-commands.js';
-import { askKeys } from './keys.js';
-import type { Answer, Server } from './server.js';
+import { authMethods } from '../../cluster/wire/services.ts';
+import { type AuthCommand, type Change, password, type SignIn } from './auth-commands.ts';
+import { askKeys } from './keys.ts';
+import type { Answer, Server } from './server.ts';
 
 const isChange = (command: object): command is Change => 'fields' in command;
 

@@ -1,6 +1,6 @@
-import type { AuthCommand } from './auth-commands.js';
-import type { KeyCommand } from './key-commands.js';
-import type { LeaseCommand } from './lease-commands.js';
+import type { AuthCommand } from './auth-commands.ts';
+import type { KeyCommand } from './key-commands.ts';
+import type { LeaseCommand } from './lease-commands.ts';
 
 export type Command = KeyCommand | AuthCommand | LeaseCommand;
 

@@ -1,4 +1,4 @@
-import { type Command, keyCommandOf, operationsOf } from './commands.js';
+import { type Command, keyCommandOf, operationsOf } from './commands.ts';
 
 // Where the included store means to answer otherwise than etcd 3.4: each with its reason, and as narrow as can be.
 

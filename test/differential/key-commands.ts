@@ -1,4 +1,4 @@
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 type ValueOf<A> = A extends fc.Arbitrary<infer Value> ? Value : never;
 

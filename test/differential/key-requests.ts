@@ -6,7 +6,7 @@ import type {
   PutCommand,
   RangeCommand,
   TxnCommand,
-} from './key-commands.js';
+} from './key-commands.ts';
 
 // Commands as requests, their revisions counted from a server's latest one.
 

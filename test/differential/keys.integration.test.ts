@@ -1,10 +1,10 @@
-import { requires } from '../support/required-tools.js';
-import { keyCommand } from './key-commands.js';
-import { askKeys } from './keys.js';
-import { isAsked } from './not-asked.js';
-import { checkSequences } from './property.js';
-import { age, Sequence } from './sequence.js';
-import { startBoth } from './servers.js';
+import { requires } from '../support/required-tools.ts';
+import { keyCommand } from './key-commands.ts';
+import { askKeys } from './keys.ts';
+import { isAsked } from './not-asked.ts';
+import { checkSequences } from './property.ts';
+import { age, Sequence } from './sequence.ts';
+import { startBoth } from './servers.ts';
 
 // conformance: KV.Range{*} KV.Put{*} KV.DeleteRange{*} KV.Txn{*} KV.Compact{*}
 requires('etcd').test('random commands on keys come to the same on ours and on etcd', async (t) => {

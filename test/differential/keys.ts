@@ -1,7 +1,7 @@
-import { kvMethods } from '../../cluster/wire/services.js';
-import type { KeyCommand } from './key-commands.js';
-import { deleteRequest, putRequest, rangeRequest, txnRequest } from './key-requests.js';
-import type { Answer, Server } from './server.js';
+import { kvMethods } from '../../cluster/wire/services.ts';
+import type { KeyCommand } from './key-commands.ts';
+import { deleteRequest, putRequest, rangeRequest, txnRequest } from './key-requests.ts';
+import type { Answer, Server } from './server.ts';
 
 /** @param latest - the server's revision before the command */
 export function askKeys(server: Server, command: KeyCommand, latest: number, user?: string): Promise<Answer> {

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import type { ExecutionContext } from 'ava';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import type { Method } from '../../cluster/wire/method.js';
-import { kvMethods, leaseMethods, watchMethods } from '../../cluster/wire/services.js';
-import { bytes } from '../support/bytes.js';
-import { requires } from '../support/required-tools.js';
-import { plain, relative } from './plain.js';
-import type { Server } from './server.js';
-import { startBoth } from './servers.js';
+import type { Method } from '../../cluster/wire/method.ts';
+import { kvMethods, leaseMethods, watchMethods } from '../../cluster/wire/services.ts';
+import { bytes } from '../support/bytes.ts';
+import { requires } from '../support/required-tools.ts';
+import { plain, relative } from './plain.ts';
+import type { Server } from './server.ts';
+import { startBoth } from './servers.ts';
 
 // What the API server of Kubernetes asks of its store, call by call: lists in pages, writes that are guarded by the
 // revision that was read, leases for events, watches from a revision with progress, and its own compactions.

@@ -1,5 +1,5 @@
-import { fc } from '../support/fast-check.js';
-import { type KeyCommand, keyCommand } from './key-commands.js';
+import { fc } from '../support/fast-check.ts';
+import { type KeyCommand, keyCommand } from './key-commands.ts';
 
 // What can be asked of leases, as data. None is so short that it ends meanwhile. Puts of key-commands.ts attach keys to
 // 101 and 102.

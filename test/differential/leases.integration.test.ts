@@ -1,10 +1,10 @@
-import { requires } from '../support/required-tools.js';
-import { leaseCommand } from './lease-commands.js';
-import { askLeases, forgetLeases } from './leases.js';
-import { isAsked } from './not-asked.js';
-import { checkSequences } from './property.js';
-import { age, Sequence } from './sequence.js';
-import { startBoth } from './servers.js';
+import { requires } from '../support/required-tools.ts';
+import { leaseCommand } from './lease-commands.ts';
+import { askLeases, forgetLeases } from './leases.ts';
+import { isAsked } from './not-asked.ts';
+import { checkSequences } from './property.ts';
+import { age, Sequence } from './sequence.ts';
+import { startBoth } from './servers.ts';
 
 // conformance: Lease.LeaseGrant{*} Lease.LeaseRevoke{*} Lease.LeaseTimeToLive{*} Lease.LeaseLeases
 // conformance: Lease.LeaseKeepAlive{*}

@@ -1,7 +1,7 @@
-import { leaseMethods } from '../../cluster/wire/services.js';
-import { askKeys } from './keys.js';
-import type { LeaseCommand } from './lease-commands.js';
-import type { Answer, Server } from './server.js';
+import { leaseMethods } from '../../cluster/wire/services.ts';
+import { askKeys } from './keys.ts';
+import type { LeaseCommand } from './lease-commands.ts';
+import type { Answer, Server } from './server.ts';
 
 /** @param latest - the server's revision before the command */
 export function askLeases(server: Server, command: LeaseCommand, latest: number): Promise<Answer> {

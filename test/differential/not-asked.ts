@@ -1,5 +1,5 @@
-import { type Command, keyCommandOf, operationsOf } from './commands.js';
-import type { TxnCommand } from './key-commands.js';
+import { type Command, keyCommandOf, operationsOf } from './commands.ts';
+import type { TxnCommand } from './key-commands.ts';
 
 // Commands after which the two engines' states would not be the same any more: they are left out, each for its reason.
 

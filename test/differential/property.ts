@@ -1,7 +1,7 @@
 import type { ExecutionContext } from 'ava';
-import { checkProperty, fc } from '../support/fast-check.js';
-import { sized } from '../support/size.js';
-import { text } from './text.js';
+import { checkProperty, fc } from '../support/fast-check.ts';
+import { sized } from '../support/size.ts';
+import { text } from './text.ts';
 
 /**
  * Checks many random sequences of commands.

@@ -1,10 +1,10 @@
-import { kvMethods } from '../../cluster/wire/services.js';
-import type { Command } from './commands.js';
-import { type Deviation, deviationOf } from './deviations.js';
-import { relative } from './plain.js';
-import type { Answer, Server } from './server.js';
-import type { Both } from './servers.js';
-import { text } from './text.js';
+import { kvMethods } from '../../cluster/wire/services.ts';
+import type { Command } from './commands.ts';
+import { type Deviation, deviationOf } from './deviations.ts';
+import { relative } from './plain.ts';
+import type { Answer, Server } from './server.ts';
+import type { Both } from './servers.ts';
+import { text } from './text.ts';
 
 const everything = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 

@@ -1,6 +1,6 @@
 import { Client, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
-import type { Method } from '../../cluster/wire/method.js';
-import { plain } from './plain.js';
+import type { Method } from '../../cluster/wire/method.ts';
+import { plain } from './plain.ts';
 
 /** What a call came to: an answer, or a status with its text. */
 export type Answer = { readonly answer: unknown } | { readonly code: number; readonly text: string };

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { freePorts } from '../support/ports.js';
-import { main } from '../support/quorate.js';
-import { Server } from './server.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePorts } from '../support/ports.ts';
+import { main } from '../support/quorate.ts';
+import { Server } from './server.ts';
 
 // One member of each engine, in clear, alone in its cluster: what they are told and asked is the same.
 

@@ -1,5 +1,5 @@
-import { fc } from '../support/fast-check.js';
-import { type KeyCommand, keyCommand } from './key-commands.js';
+import { fc } from '../support/fast-check.ts';
+import { type KeyCommand, keyCommand } from './key-commands.ts';
 
 // Watches on one stream, as data, between changes of the keys that they are on.
 

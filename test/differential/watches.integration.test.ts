@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { requires } from '../support/required-tools.js';
-import { askKeys } from './keys.js';
-import { isAsked } from './not-asked.js';
-import { checkSequences } from './property.js';
-import { age, Sequence } from './sequence.js';
-import { startBoth } from './servers.js';
-import { text } from './text.js';
-import { type WatchCommand, watchCommand } from './watch-commands.js';
-import { Watches } from './watches.js';
+import { requires } from '../support/required-tools.ts';
+import { askKeys } from './keys.ts';
+import { isAsked } from './not-asked.ts';
+import { checkSequences } from './property.ts';
+import { age, Sequence } from './sequence.ts';
+import { startBoth } from './servers.ts';
+import { text } from './text.ts';
+import { type WatchCommand, watchCommand } from './watch-commands.ts';
+import { Watches } from './watches.ts';
 
 /** Compactions would race with watches that are still catching up. */
 const withoutCompactions = (command: WatchCommand): boolean => command.kind !== 'compact';

@@ -1,9 +1,9 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods, watchMethods } from '../../cluster/wire/services.js';
-import { plain, relative } from './plain.js';
-import type { Server } from './server.js';
-import type { WatchCancel, WatchCreate } from './watch-commands.js';
+import { kvMethods, watchMethods } from '../../cluster/wire/services.ts';
+import { plain, relative } from './plain.ts';
+import type { Server } from './server.ts';
+import type { WatchCancel, WatchCreate } from './watch-commands.ts';
 
 type Response = etcdserverpb.WatchResponse;
 type Stream = ClientDuplexStream<etcdserverpb.WatchRequest.$Properties, Response>;

@@ -3,12 +3,12 @@
 import { readFile } from 'node:fs/promises';
 import test from 'ava';
 import { parse } from 'yaml';
-import { parseAssignment, splitAssignments } from '../../wizard/plan/field-edits.js';
-import { applyTypedEdits } from '../../wizard/plan/typed-edits.js';
-import { assignmentsBetween } from './assignments.js';
-import { Cluster } from './cluster.js';
-import type { Row } from './row.js';
-import { topics } from './table.js';
+import { parseAssignment, splitAssignments } from '../../wizard/plan/field-edits.ts';
+import { applyTypedEdits } from '../../wizard/plan/typed-edits.ts';
+import { assignmentsBetween } from './assignments.ts';
+import { Cluster } from './cluster.ts';
+import type { Row } from './row.ts';
+import { topics } from './table.ts';
 
 /** Some fields take a text in place of a list with one entry. */
 const normalized = (plan: unknown): unknown =>

@@ -1,7 +1,7 @@
 // Expresses the difference between two plans as arguments of `quorate apply --set`.
 
 import { isDeepStrictEqual } from 'node:util';
-import { isMapping } from '../../wizard/plan/differences.js';
+import { isMapping } from '../../wizard/plan/differences.ts';
 
 type Named = { readonly name: string };
 

@@ -3,14 +3,14 @@ import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { copyFolder, execute, type Output } from '../lifecycle/processes.js';
-import { checkCluster } from '../support/final-checks/index.js';
-import { flawedEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { freePorts } from '../support/ports.js';
-import { etcdPath } from '../support/required-tools.js';
-import { localSite, type Site, type SiteKind, serverSite, unbootedSite } from './site.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { copyFolder, execute, type Output } from '../lifecycle/processes.ts';
+import { checkCluster } from '../support/final-checks/index.ts';
+import { flawedEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePorts } from '../support/ports.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { localSite, type Site, type SiteKind, serverSite, unbootedSite } from './site.ts';
 
 export interface Member {
   readonly name: string;

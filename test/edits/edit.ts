@@ -1,7 +1,7 @@
 // Edits of a plan. A path selects list entries by name or position: `members[m1].addresses`, `portal.jobs[0].user`.
 
 import assert from 'node:assert/strict';
-import type { Cluster } from './cluster.js';
+import type { Cluster } from './cluster.ts';
 
 export const listChanges = ['add', 'remove', 'rename', 'reorder'] as const;
 

@@ -2,14 +2,14 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import test from 'ava';
-import { engineOfRow } from '../support/engines.js';
-import { Cluster } from './cluster.js';
-import { type Edit, remove, set } from './edit.js';
-import { dryRun, dryRunsOnHosts } from './preview.js';
-import { accessTopic } from './rows/access.js';
-import { certificatesTopic } from './rows/certificates.js';
-import { clusterTopic } from './rows/cluster.js';
-import { membersTopic } from './rows/members.js';
+import { engineOfRow } from '../support/engines.ts';
+import { Cluster } from './cluster.ts';
+import { type Edit, remove, set } from './edit.ts';
+import { dryRun, dryRunsOnHosts } from './preview.ts';
+import { accessTopic } from './rows/access.ts';
+import { certificatesTopic } from './rows/certificates.ts';
+import { clusterTopic } from './rows/cluster.ts';
+import { membersTopic } from './rows/members.ts';
 
 /** Only a single member may have its host on this machine. */
 const oneHost = [

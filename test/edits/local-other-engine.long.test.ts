@@ -1,9 +1,9 @@
 // Each topic on the engine that it lacks in local.long.test.ts, which also undoes the rounds.
 
-import { bothEngines } from '../support/engines.js';
-import { requires } from '../support/required-tools.js';
-import { testTopic } from './run.js';
-import { localEngineOf, topics } from './table.js';
+import { bothEngines } from '../support/engines.ts';
+import { requires } from '../support/required-tools.ts';
+import { testTopic } from './run.ts';
+import { localEngineOf, topics } from './table.ts';
 
 const tools = requires('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
 

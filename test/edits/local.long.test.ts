@@ -1,6 +1,6 @@
-import { requires } from '../support/required-tools.js';
-import { testTopic } from './run.js';
-import { localEngineOf, topics } from './table.js';
+import { requires } from '../support/required-tools.ts';
+import { testTopic } from './run.ts';
+import { localEngineOf, topics } from './table.ts';
 
 const tools = requires('etcd', 'etcdctl', 'curl', 'openssl', 'ss');
 

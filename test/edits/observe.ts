@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Credentials, describeResponse, etcdctlWithRetries } from '../lifecycle/etcdctl.js';
-import type { Outcome } from '../support/etcdctl.js';
-import type { Cluster, Member } from './cluster.js';
+import { type Credentials, describeResponse, etcdctlWithRetries } from '../lifecycle/etcdctl.ts';
+import type { Outcome } from '../support/etcdctl.ts';
+import type { Cluster, Member } from './cluster.ts';
 
 export type Kit = Omit<Credentials, 'endpoints'>;
 

@@ -2,7 +2,7 @@
 
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import type { Cluster } from './cluster.js';
+import type { Cluster } from './cluster.ts';
 
 export const portalHost = ({ site }: Cluster): string => site.servers[0]?.address ?? '127.0.0.1';
 export const portalUrl = (cluster: Cluster): string => `https://${portalHost(cluster)}:${cluster.port('portal')}`;

@@ -4,14 +4,14 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { parse } from 'yaml';
-import { openHistoryFile } from '../../wizard/access/history/file.js';
-import { activeGrants } from '../../wizard/access/history/grants.js';
-import { credentialFlags } from '../lifecycle/etcdctl.js';
-import type { Output } from '../lifecycle/processes.js';
-import { assignmentsBetween } from './assignments.js';
-import type { Cluster } from './cluster.js';
-import { clientUrl, newKit } from './observe.js';
-import { portalRecords, watchChanges, watchForChanges } from './unchanged.js';
+import { openHistoryFile } from '../../wizard/access/history/file.ts';
+import { activeGrants } from '../../wizard/access/history/grants.ts';
+import { credentialFlags } from '../lifecycle/etcdctl.ts';
+import type { Output } from '../lifecycle/processes.ts';
+import { assignmentsBetween } from './assignments.ts';
+import type { Cluster } from './cluster.ts';
+import { clientUrl, newKit } from './observe.ts';
+import { portalRecords, watchChanges, watchForChanges } from './unchanged.ts';
 
 /** The lines of a list of changes. Those that `apply` can't make begin with "!". */
 const listIn = ({ stdout }: Output): string[] => stdout.match(/(?<=^ {2})[-+~!] .*/gm) ?? [];

@@ -1,4 +1,4 @@
-// node provider-process.js SETTINGS: OIDC providers, and an HTTP proxy in front of them, on the administrator's
+// node provider-process.ts SETTINGS: OIDC providers, and an HTTP proxy in front of them, on the administrator's
 // machine.
 
 import { once } from 'node:events';

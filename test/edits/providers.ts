@@ -7,9 +7,9 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { SignJWT } from 'jose';
-import type { Cluster } from './cluster.js';
-import { createSelfSigned, enrol, portalUrl } from './portal-client.js';
-import type { ProviderSettings } from './provider-process.js';
+import type { Cluster } from './cluster.ts';
+import { createSelfSigned, enrol, portalUrl } from './portal-client.ts';
+import type { ProviderSettings } from './provider-process.ts';
 
 const providerNames = ['first', 'second'] as const;
 export type ProviderName = (typeof providerNames)[number];
@@ -35,7 +35,7 @@ export async function startProviders(cluster: Cluster): Promise<void> {
     signingKey: privateKey.export({ format: 'jwk' }),
     log: providerLog(cluster),
   };
-  const script = fileURLToPath(new URL('provider-process.js', import.meta.url));
+  const script = fileURLToPath(new URL('provider-process.ts', import.meta.url));
   const child = spawn(...cluster.site.onAdminMachine(process.execPath, script, JSON.stringify(settings)), {
     stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
   });

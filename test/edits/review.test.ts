@@ -2,15 +2,15 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import test, { type ExecutionContext } from 'ava';
-import { listChangesBetween } from '../../wizard/operations/apply/between-plans.js';
-import type { Change } from '../../wizard/operations/edits/change.js';
-import { listEditedFields } from '../../wizard/plan/differences.js';
-import { parsePlanText } from '../../wizard/plan/parse.js';
-import type { Plan } from '../../wizard/plan/plan.js';
-import { Cluster } from './cluster.js';
-import type { Row } from './row.js';
-import { initialStatefulSet, statefulSetRows } from './rows/statefulset.js';
-import { topics } from './table.js';
+import { listChangesBetween } from '../../wizard/operations/apply/between-plans.ts';
+import type { Change } from '../../wizard/operations/edits/change.ts';
+import { listEditedFields } from '../../wizard/plan/differences.ts';
+import { parsePlanText } from '../../wizard/plan/parse.ts';
+import type { Plan } from '../../wizard/plan/plan.ts';
+import { Cluster } from './cluster.ts';
+import type { Row } from './row.ts';
+import { initialStatefulSet, statefulSetRows } from './rows/statefulset.ts';
+import { topics } from './table.ts';
 
 const readPlan = async ({ planFile }: Cluster): Promise<Plan> =>
   parsePlanText(await readFile(planFile, 'utf8'), planFile).plan;

@@ -1,6 +1,6 @@
-import type { Cluster } from './cluster.js';
-import type { Edit } from './edit.js';
-import type { SiteKind } from './site.js';
+import type { Cluster } from './cluster.ts';
+import type { Edit } from './edit.ts';
+import type { SiteKind } from './site.ts';
 
 type Action = (cluster: Cluster) => Promise<unknown>;
 

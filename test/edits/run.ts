@@ -4,17 +4,17 @@ import assert from 'node:assert/strict';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
-import { openCluster } from '../../wizard/library/open.js';
-import { applyFieldEdits, parseAssignment } from '../../wizard/plan/field-edits.js';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import type { Requirement } from '../support/required-tools.js';
-import { assignmentsBetween } from './assignments.js';
-import { Cluster } from './cluster.js';
-import { checkOneCluster, oldKit, processIds, request } from './observe.js';
-import { previewEdits, setOptions } from './preview.js';
-import type { AcceptedRow, Refused, Round, Row, Topic } from './row.js';
-import type { SiteKind } from './site.js';
-import { portalRecords, watchForChanges } from './unchanged.js';
+import { openCluster } from '../../wizard/library/open.ts';
+import { applyFieldEdits, parseAssignment } from '../../wizard/plan/field-edits.ts';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import type { Requirement } from '../support/required-tools.ts';
+import { assignmentsBetween } from './assignments.ts';
+import { Cluster } from './cluster.ts';
+import { checkOneCluster, oldKit, processIds, request } from './observe.ts';
+import { previewEdits, setOptions } from './preview.ts';
+import type { AcceptedRow, Refused, Round, Row, Topic } from './row.ts';
+import type { SiteKind } from './site.ts';
+import { portalRecords, watchForChanges } from './unchanged.ts';
 
 /** Also starts or installs a cluster that does not run. */
 export const applyLive = ['apply', '--live', '--yes'];

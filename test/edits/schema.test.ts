@@ -2,10 +2,10 @@
 
 import test from 'ava';
 import * as z from 'zod';
-import { planSchema } from '../../wizard/plan/schema.js';
-import { listChanges } from './edit.js';
-import { statefulSetRows } from './rows/statefulset.js';
-import { topics } from './table.js';
+import { planSchema } from '../../wizard/plan/schema.ts';
+import { listChanges } from './edit.ts';
+import { statefulSetRows } from './rows/statefulset.ts';
+import { topics } from './table.ts';
 
 type Schema = z.core.JSONSchema._JSONSchema;
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { LocalSite } from '../lifecycle/local-site.js';
-import type { CommandLine, Output } from '../lifecycle/processes.js';
-import { bootServers, type Server } from '../servers/boot.js';
-import { withCommandHost } from '../servers/quorate.js';
-import { runHere } from '../support/quorate.js';
+import { LocalSite } from '../lifecycle/local-site.ts';
+import type { CommandLine, Output } from '../lifecycle/processes.ts';
+import { bootServers, type Server } from '../servers/boot.ts';
+import { withCommandHost } from '../servers/quorate.ts';
+import { runHere } from '../support/quorate.ts';
 
 export type SiteKind = 'local' | 'servers';
 

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import test from 'ava';
 import { parseAllDocuments } from 'yaml';
-import { runtimeFor } from '../../wizard/members/runtime/runtimes.js';
-import { parsePlanText } from '../../wizard/plan/parse.js';
-import { Cluster } from './cluster.js';
-import { initialStatefulSet, statefulSetRows } from './rows/statefulset.js';
+import { runtimeFor } from '../../wizard/members/runtime/runtimes.ts';
+import { parsePlanText } from '../../wizard/plan/parse.ts';
+import { Cluster } from './cluster.ts';
+import { initialStatefulSet, statefulSetRows } from './rows/statefulset.ts';
 
 async function renderedValue({ planFile }: Cluster, path: string): Promise<unknown> {
   const { plan } = parsePlanText(await readFile(planFile, 'utf8'), planFile);

@@ -1,16 +1,16 @@
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { engineOfRow } from '../support/engines.js';
-import type { Topic } from './row.js';
-import { accessTopic } from './rows/access.js';
-import { authorityTopic } from './rows/authority.js';
-import { certificatesTopic } from './rows/certificates.js';
-import { clusterTopic } from './rows/cluster.js';
-import { etcdPathTopic } from './rows/etcd-path.js';
-import { hostsTopic } from './rows/hosts.js';
-import { membersTopic } from './rows/members.js';
-import { portalTopic } from './rows/portal.js';
-import { signInTopic } from './rows/sign-in.js';
-import { upkeepTopic } from './rows/upkeep.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { engineOfRow } from '../support/engines.ts';
+import type { Topic } from './row.ts';
+import { accessTopic } from './rows/access.ts';
+import { authorityTopic } from './rows/authority.ts';
+import { certificatesTopic } from './rows/certificates.ts';
+import { clusterTopic } from './rows/cluster.ts';
+import { etcdPathTopic } from './rows/etcd-path.ts';
+import { hostsTopic } from './rows/hosts.ts';
+import { membersTopic } from './rows/members.ts';
+import { portalTopic } from './rows/portal.ts';
+import { signInTopic } from './rows/sign-in.ts';
+import { upkeepTopic } from './rows/upkeep.ts';
 
 export const topics: readonly Topic[] = [
   clusterTopic,

@@ -1,9 +1,9 @@
 // Finds out what a command has changed.
 
 import assert from 'node:assert/strict';
-import { digests, readTree } from '../lifecycle/processes.js';
-import type { Cluster } from './cluster.js';
-import { processIds } from './observe.js';
+import { digests, readTree } from '../lifecycle/processes.ts';
+import type { Cluster } from './cluster.ts';
+import { processIds } from './observe.ts';
 
 /** Members and the portal write these while no command runs. */
 const volatilePaths = /\/(data|run|portal-state)$|-lock$/;

@@ -1,8 +1,8 @@
-// node writer-process.js KIT ENDPOINT…: puts /app/written/0, 1, … until its standard input ends, and prints their
+// node writer-process.ts KIT ENDPOINT…: puts /app/written/0, 1, … until its standard input ends, and prints their
 // number. It retries as applications do, and fails if a put is never acknowledged.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { RetryingClient } from '../support/retrying-client.js';
+import { RetryingClient } from '../support/retrying-client.ts';
 
 const pauseMs = 20;
 

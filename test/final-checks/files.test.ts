@@ -3,11 +3,11 @@
 import { chmodSync, copyFileSync, cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test from 'ava';
-import { findWrongCertificates } from '../support/final-checks/certificates.js';
-import { exposesSecrets } from '../support/final-checks/index.js';
-import { findExposedSecrets } from '../support/final-checks/secrets.js';
-import { temporaryFolder } from '../support/folders.js';
-import { createPlan, prepareDir } from '../wizard/decisions/fixtures.js';
+import { findWrongCertificates } from '../support/final-checks/certificates.ts';
+import { exposesSecrets } from '../support/final-checks/index.ts';
+import { findExposedSecrets } from '../support/final-checks/secrets.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { createPlan, prepareDir } from '../wizard/decisions/fixtures.ts';
 
 const member = { name: 'm1', host: '192.0.2.1', peerHost: '2001:db8::1', addresses: ['*.db.example'] };
 const sections = {

@@ -2,12 +2,12 @@
 
 import { chmodSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { bootServers, onServers } from '../servers/servers.js';
-import { succeed } from '../support/filled-clusters.js';
-import { findDoctorErrors } from '../support/final-checks/doctor.js';
-import { allowDoctorErrors, endsBroken } from '../support/final-checks/index.js';
-import { appliedCluster, isAlive, rootClient } from '../support/local-cluster.js';
-import { Teardowns } from '../support/teardowns.js';
+import { bootServers, onServers } from '../servers/servers.ts';
+import { succeed } from '../support/filled-clusters.ts';
+import { findDoctorErrors } from '../support/final-checks/doctor.ts';
+import { allowDoctorErrors, endsBroken } from '../support/final-checks/index.ts';
+import { appliedCluster, isAlive, rootClient } from '../support/local-cluster.ts';
+import { Teardowns } from '../support/teardowns.ts';
 
 /** A journey within a test, which `end` finishes. */
 function beginJourney(t: ExecutionContext) {

@@ -1,10 +1,10 @@
 import { status } from '@grpc/grpc-js';
 import test from 'ava';
-import { startOurs } from '../differential/servers.js';
-import { checkProperty, fc } from '../support/fast-check.js';
-import { Target } from './member.js';
-import { encodedMessage } from './messages.js';
-import { count, methods, ourFault, requestType, seed } from './methods.js';
+import { startOurs } from '../differential/servers.ts';
+import { checkProperty, fc } from '../support/fast-check.ts';
+import { Target } from './member.ts';
+import { encodedMessage } from './messages.ts';
+import { count, methods, ourFault, requestType, seed } from './methods.ts';
 
 test('whatever a message says, it is answered in time and in the words of etcd, and a refusal changes nothing', async (t) => {
   const target = new Target(await startOurs(t));

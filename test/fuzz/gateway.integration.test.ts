@@ -1,10 +1,10 @@
 import test from 'ava';
-import { gatewayPaths } from '../../cluster/api/http/gateway-paths.js';
-import { startOurs } from '../differential/servers.js';
-import { checkProperty, fc } from '../support/fast-check.js';
-import { jsonBody } from './json.js';
-import { Target } from './member.js';
-import { count, methods, ourFault, requestType, seed } from './methods.js';
+import { gatewayPaths } from '../../cluster/api/http/gateway-paths.ts';
+import { startOurs } from '../differential/servers.ts';
+import { checkProperty, fc } from '../support/fast-check.ts';
+import { jsonBody } from './json.ts';
+import { Target } from './member.ts';
+import { count, methods, ourFault, requestType, seed } from './methods.ts';
 
 /** As gRPC's codes come out over HTTP. */
 const statuses = new Set([200, 400, 401, 403, 404, 409, 412, 429, 501, 503, 504]);

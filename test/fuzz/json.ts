@@ -1,5 +1,5 @@
 import protobuf from 'protobufjs';
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 // Arbitrary JSON for a message of the gateway: its fields by either of their names, with what fits and what does not.
 

@@ -1,6 +1,6 @@
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
-import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../cluster/wire/services.js';
-import { Server } from '../differential/server.js';
+import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../cluster/wire/services.ts';
+import { Server } from '../differential/server.ts';
 
 /** What a call came to; `timedOut`: nothing, within the deadline. */
 export interface Outcome {

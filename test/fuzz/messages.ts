@@ -1,6 +1,6 @@
 import Long from 'long';
 import protobuf from 'protobufjs';
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 // Arbitrary messages of any type that the .proto files describe: sensible, extreme and senseless values, each field or
 // none.

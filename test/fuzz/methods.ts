@@ -1,7 +1,7 @@
 import type protobuf from 'protobufjs';
-import { methodsOf, ownProtos } from '../cluster/wire/protos.js';
-import { sized, testSeed } from '../support/size.js';
-import type { FuzzedMethod } from './member.js';
+import { methodsOf, ownProtos } from '../cluster/wire/protos.ts';
+import { sized, testSeed } from '../support/size.ts';
+import type { FuzzedMethod } from './member.ts';
 
 /** Of each method. */
 export const [count, seed] = [sized(5, 100), testSeed];

@@ -1,5 +1,5 @@
-import { requires } from '../support/required-tools.js';
-import { Comparison } from './comparison.js';
+import { requires } from '../support/required-tools.ts';
+import { Comparison } from './comparison.ts';
 
 // Three members of each engine: users, roles, and what they may do.
 

@@ -1,5 +1,5 @@
-import type { Ended } from '../support/quorate.js';
-import type { LocalCluster } from './local-cluster.js';
+import type { Ended } from '../support/quorate.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 // What a command came to, without what differs from cluster to cluster: ids, terms, ports, sizes, times.
 

@@ -5,7 +5,7 @@ import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort } from '../support/ports.js';
+import { freePort } from '../support/ports.ts';
 
 export interface ApiServer {
   readonly url: string;

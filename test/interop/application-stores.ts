@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { startHandMade } from '../lifecycle/adopted/hand-made.js';
-import { temporaryFolder } from '../support/folders.js';
-import { plannedCluster } from '../support/local-cluster.js';
-import { runHere } from '../support/quorate.js';
+import { startHandMade } from '../lifecycle/adopted/hand-made.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { plannedCluster } from '../support/local-cluster.ts';
+import { runHere } from '../support/quorate.ts';
 
 /** `adopted`: an etcd that knows its users only by their passwords. */
 export type StoreKind = 'included' | 'etcd' | 'adopted';

@@ -1,14 +1,14 @@
 // Needs the whole machine: the application gives each call one second.
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { main } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { asRoot, requires } from '../support/required-tools.js';
-import { sized } from '../support/size.js';
-import type { ApplicationReport } from './application.js';
-import { leaderOutage, type Outage, rollingRestarts } from './faults.js';
-import { renewThroughGateway } from './gateway-renewals.js';
-import { LocalCluster } from './local-cluster.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { main } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { asRoot, requires } from '../support/required-tools.ts';
+import { sized } from '../support/size.ts';
+import type { ApplicationReport } from './application.ts';
+import { leaderOutage, type Outage, rollingRestarts } from './faults.ts';
+import { renewThroughGateway } from './gateway-renewals.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 async function startCluster(t: ExecutionContext, engine: EngineName, program = main): Promise<LocalCluster> {
   const cluster = await LocalCluster.start(engine, 3, program);

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { kitFiles } from '../../wizard/dir/layout.js';
-import { until } from '../support/wait.js';
-import { compileGoProgram } from './go-programs.js';
-import type { LocalCluster } from './local-cluster.js';
+import { kitFiles } from '../../wizard/dir/layout.ts';
+import { until } from '../support/wait.ts';
+import { compileGoProgram } from './go-programs.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 export interface ApplicationReport {
   /** Puts, locks and unlocks, including the failed ones. */

@@ -1,5 +1,5 @@
 import { Etcd3, type IOptions } from 'etcd3';
-import type { LocalCluster } from './local-cluster.js';
+import type { LocalCluster } from './local-cluster.ts';
 
 /** What comes of asking as this user, with the npm client `etcd3`. */
 export async function asEtcd3<Result>(

@@ -3,11 +3,11 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { defaultKeyType } from '#pki';
-import { copyOut } from '../support/kit-copies.js';
-import { codeBlocks } from '../support/markdown.js';
-import { prepared } from '../support/prepared-cluster.js';
-import { execute } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
+import { copyOut } from '../support/kit-copies.ts';
+import { codeBlocks } from '../support/markdown.ts';
+import { prepared } from '../support/prepared-cluster.ts';
+import { execute } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
 
 const examples = [
   { title: 'Go', language: 'go', file: 'src/example/main.go', command: 'go-with-etcd run example' },

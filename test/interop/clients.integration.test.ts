@@ -2,13 +2,13 @@
 
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
-import { kitFiles } from '../../wizard/dir/layout.js';
-import { readPassword } from '../../wizard/dir/passwords.js';
-import { testAuthority } from '../support/certificates.js';
-import { requires } from '../support/required-tools.js';
-import { asEtcd3 } from './as-etcd3.js';
-import { LocalCluster } from './local-cluster.js';
-import { page } from './pages.js';
+import { kitFiles } from '../../wizard/dir/layout.ts';
+import { readPassword } from '../../wizard/dir/passwords.ts';
+import { testAuthority } from '../support/certificates.ts';
+import { requires } from '../support/required-tools.ts';
+import { asEtcd3 } from './as-etcd3.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { page } from './pages.ts';
 
 // Five members of ours, asked by what is no etcdctl.
 

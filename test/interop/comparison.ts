@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
-import type { Requirement } from '../support/required-tools.js';
-import { comparable } from './answers.js';
-import { LocalCluster } from './local-cluster.js';
-import { readStory, type Step } from './stories.js';
+import type { Requirement } from '../support/required-tools.ts';
+import { comparable } from './answers.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { readStory, type Step } from './stories.ts';
 
 /** What is said when a command is wrong in itself: the story would compare nothing. */
 const misunderstood = /^stderr: sh: .*not found|unknown (command|flag|shorthand)|syntax error|panic:|gave up waiting/m;

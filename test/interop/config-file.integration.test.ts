@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestAuthority, testAuthority } from '../support/certificates.js';
-import { atPort, etcdctlFor, runEtcdctl } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { freePort } from '../support/ports.js';
-import { requires } from '../support/required-tools.js';
-import { engines, retryUntil, startMember, written } from './single-member.js';
+import { type TestAuthority, testAuthority } from '../support/certificates.ts';
+import { atPort, etcdctlFor, runEtcdctl } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePort } from '../support/ports.ts';
+import { requires } from '../support/required-tools.ts';
+import { engines, retryUntil, startMember, written } from './single-member.ts';
 
 async function configFile(folder: string, authority: TestAuthority, port: number): Promise<string> {
   const peer = `http://127.0.0.1:${await freePort()}`;

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { keysWithPrefix } from '#cluster';
-import type { LocalCluster } from './local-cluster.js';
+import type { LocalCluster } from './local-cluster.ts';
 
 export interface Copy {
   readonly revision: number;

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { Backend } from '../../cluster/store/index.js';
-import type { Ended } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { LocalCluster } from './local-cluster.js';
+import { Backend } from '../../cluster/store/index.ts';
+import type { Ended } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 // One member's data is changed on its disk: what the others find, and what etcdctl says then.
 

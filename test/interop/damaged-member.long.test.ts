@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { revision } from '../../cluster/numbers.js';
-import { changeIdKey } from '../../cluster/store/keys/records.js';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { until } from '../support/wait.js';
-import { LocalCluster } from './local-cluster.js';
+import { revision } from '../../cluster/numbers.ts';
+import { changeIdKey } from '../../cluster/store/keys/records.ts';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { until } from '../support/wait.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 // The data file of a running member is damaged. Whatever finds that, this member stops, and no other.
 

@@ -4,10 +4,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { parseDocument } from 'yaml';
 import { formatHexId } from '#cluster';
-import { eventually } from '../support/wait.js';
-import { checkCopies, copyOf } from './copies.js';
-import { LocalCluster } from './local-cluster.js';
-import { Writers } from './writers.js';
+import { eventually } from '../support/wait.ts';
+import { checkCopies, copyOf } from './copies.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { Writers } from './writers.ts';
 
 // What was acknowledged stays, whoever is killed. The tests go on with each other's cluster.
 

@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { until } from '../support/wait.js';
-import { LocalCluster } from './local-cluster.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { until } from '../support/wait.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 test('a member whose data folder was emptied does not outvote a write that it had acknowledged', async (t) => {
   const cluster = await LocalCluster.start('included', 3);

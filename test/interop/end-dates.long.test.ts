@@ -1,12 +1,12 @@
 // End dates that 0.9.0 has set are enforced after the upgrade, also while some members still run 0.9.0.
 
-import { bothEngines } from '../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.js';
-import { plannedCluster, rootClient } from '../support/local-cluster.js';
-import { quorate } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
+import { bothEngines } from '../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.ts';
+import { plannedCluster, rootClient } from '../support/local-cluster.ts';
+import { quorate } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

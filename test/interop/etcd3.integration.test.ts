@@ -2,11 +2,11 @@
 
 import { once } from 'node:events';
 import { type Etcd3, type IKeyValue, Range, type Watcher } from 'etcd3';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { asEtcd3 } from './as-etcd3.js';
-import { Comparison } from './comparison.js';
-import type { LocalCluster } from './local-cluster.js';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { asEtcd3 } from './as-etcd3.ts';
+import { Comparison } from './comparison.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 // What programs do with the npm client `etcd3`, on three members of each engine, with certificates and users.
 // conformance: Watch.Watch{create_request.key create_request.range_end create_request.start_revision create_request.prev_kv cancel_request}

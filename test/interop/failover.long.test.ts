@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { asEtcd3 } from './as-etcd3.js';
-import { LocalCluster } from './local-cluster.js';
-import { Writers } from './writers.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { asEtcd3 } from './as-etcd3.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { Writers } from './writers.ts';
 
 // What clients notice when the leader goes: a pause, and nothing else. The tests go on with each other's cluster.
 

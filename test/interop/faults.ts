@@ -1,11 +1,11 @@
 // Restarts and failures of members while the Go application runs. Tests and benchmarks use them on both engines.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { until } from '../support/wait.js';
-import { Application, type ApplicationReport } from './application.js';
-import type { LocalCluster } from './local-cluster.js';
-import { whileCutOff } from './peer-links.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { until } from '../support/wait.ts';
+import { Application, type ApplicationReport } from './application.ts';
+import type { LocalCluster } from './local-cluster.ts';
+import { whileCutOff } from './peer-links.ts';
 
 const pauseMs = 5;
 

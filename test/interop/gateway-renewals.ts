@@ -7,7 +7,7 @@ import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { LocalCluster } from './local-cluster.js';
+import type { LocalCluster } from './local-cluster.ts';
 
 const user = 'renewer';
 const pauseMs = 5;

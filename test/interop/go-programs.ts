@@ -1,6 +1,6 @@
 import { cp, mkdir, rename } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
-import { execute } from '../support/programs.js';
+import { execute } from '../support/programs.ts';
 
 /**
  * Compiles a program that uses etcd's Go client, and returns its path. Needs `go-with-etcd` in PATH.

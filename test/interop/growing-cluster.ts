@@ -4,10 +4,10 @@ import { createWriteStream, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { folderOf, issue, makeAuthority } from '../cluster/tls/certificates.js';
-import { etcdctlFor } from '../support/etcdctl.js';
-import { freePort } from '../support/ports.js';
-import { main } from '../support/quorate.js';
+import { folderOf, issue, makeAuthority } from '../cluster/tls/certificates.ts';
+import { etcdctlFor } from '../support/etcdctl.ts';
+import { freePort } from '../support/ports.ts';
+import { main } from '../support/quorate.ts';
 
 const patienceMs = 60_000;
 

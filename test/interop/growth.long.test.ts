@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
 import { EtcdClient } from '#cluster';
-import { requires } from '../support/required-tools.js';
-import { GrowingCluster } from './growing-cluster.js';
+import { requires } from '../support/required-tools.ts';
+import { GrowingCluster } from './growing-cluster.ts';
 
 const withTools = requires('etcdctl');
 

@@ -1,10 +1,10 @@
 import type { ExecutionContext } from 'ava';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
-import { main, quorate } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { LocalCluster } from './local-cluster.js';
+import { main, quorate } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 let keys = 0;
 

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
-import { seededRandom } from '../support/seeded-random.js';
-import { sized, testSeed } from '../support/size.js';
-import { checkCopies } from './copies.js';
-import { LocalCluster } from './local-cluster.js';
-import { Writers } from './writers.js';
+import { seededRandom } from '../support/seeded-random.ts';
+import { sized, testSeed } from '../support/size.ts';
+import { checkCopies } from './copies.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { Writers } from './writers.ts';
 
 // Real processes under load, with what can happen to machines at members and moments that a seed decides.
 

@@ -4,7 +4,7 @@ import assert from 'node:assert';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
+import { temporaryFolder } from '../support/folders.ts';
 
 export interface InstalledKit {
   readonly read: (file: string) => string;

@@ -1,8 +1,8 @@
 // Needs its own process: its members would keep running during the tests of other files.
 
-import { requires } from '../support/required-tools.js';
-import { Comparison } from './comparison.js';
-import { nestedAnswers } from './nested-txn.js';
+import { requires } from '../support/required-tools.ts';
+import { Comparison } from './comparison.ts';
+import { nestedAnswers } from './nested-txn.ts';
 
 // One member of each engine.
 

@@ -3,14 +3,14 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { stopMembers } from '../../wizard/members/runtime/local/member-process.js';
-import { testEngine } from '../support/engines.js';
-import { temporaryFolder } from '../support/folders.js';
-import type { TestCluster } from '../support/local-cluster.js';
-import { prepared } from '../support/prepared-cluster.js';
-import { execute } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
-import { startApiServer } from './api-server.js';
+import { stopMembers } from '../../wizard/members/runtime/local/member-process.ts';
+import { testEngine } from '../support/engines.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import type { TestCluster } from '../support/local-cluster.ts';
+import { prepared } from '../support/prepared-cluster.ts';
+import { execute } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
+import { startApiServer } from './api-server.ts';
 
 const engine = testEngine();
 

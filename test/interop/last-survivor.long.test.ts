@@ -3,12 +3,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import { buildLaunchCommand } from '../../wizard/members/runtime/local/launch.js';
-import { parsePlanText } from '../../wizard/plan/parse.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { appliedCluster, type TestCluster } from '../support/local-cluster.js';
-import { requires } from '../support/required-tools.js';
-import { eventually } from '../support/wait.js';
+import { buildLaunchCommand } from '../../wizard/members/runtime/local/launch.ts';
+import { parsePlanText } from '../../wizard/plan/parse.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { appliedCluster, type TestCluster } from '../support/local-cluster.ts';
+import { requires } from '../support/required-tools.ts';
+import { eventually } from '../support/wait.ts';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 

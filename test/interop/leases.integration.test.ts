@@ -1,7 +1,7 @@
 // Needs its own process: its members would keep running during the tests of other files.
 
-import { requires } from '../support/required-tools.js';
-import { Comparison } from './comparison.js';
+import { requires } from '../support/required-tools.ts';
+import { Comparison } from './comparison.ts';
 
 // Three members of each engine: leases, and what stands on them.
 

@@ -5,22 +5,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type ClientTls, connect, type EtcdClient } from '#cluster';
-import { kitFiles } from '../../wizard/dir/layout.js';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { buildLaunchCommand } from '../../wizard/members/runtime/local/launch.js';
-import { logPath } from '../../wizard/members/runtime/local/member-log.js';
-import { startMember } from '../../wizard/members/runtime/local/member-process.js';
-import { parsePlan } from '../../wizard/plan/parse.js';
-import type { EngineName, Plan } from '../../wizard/plan/plan.js';
-import { clientUrl } from '../../wizard/plan/plan.js';
-import { printPlan } from '../../wizard/plan/print.js';
-import { mainScriptPath } from '../../wizard/version.js';
-import { requireNoneExposed } from '../support/final-checks/index.js';
-import { findExposedSecrets } from '../support/final-checks/secrets.js';
-import { engineFields } from '../support/flawed-etcd.js';
-import { freePorts } from '../support/ports.js';
-import { type Ended, main, quorate } from '../support/quorate.js';
-import { until } from '../support/wait.js';
+import { kitFiles } from '../../wizard/dir/layout.ts';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { buildLaunchCommand } from '../../wizard/members/runtime/local/launch.ts';
+import { logPath } from '../../wizard/members/runtime/local/member-log.ts';
+import { startMember } from '../../wizard/members/runtime/local/member-process.ts';
+import { parsePlan } from '../../wizard/plan/parse.ts';
+import type { EngineName, Plan } from '../../wizard/plan/plan.ts';
+import { clientUrl } from '../../wizard/plan/plan.ts';
+import { printPlan } from '../../wizard/plan/print.ts';
+import { mainScriptPath } from '../../wizard/version.ts';
+import { requireNoneExposed } from '../support/final-checks/index.ts';
+import { findExposedSecrets } from '../support/final-checks/secrets.ts';
+import { engineFields } from '../support/flawed-etcd.ts';
+import { freePorts } from '../support/ports.ts';
+import { type Ended, main, quorate } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
 
 /** What every cluster of these tests is told of users and roles. */
 const access = {

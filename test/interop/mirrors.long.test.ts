@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import test from 'ava';
 import { keysWithPrefix } from '#cluster';
-import { kitFiles } from '../../wizard/dir/layout.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { LocalCluster } from './local-cluster.js';
+import { kitFiles } from '../../wizard/dir/layout.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 // Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf

@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { kitFiles } from '../../wizard/dir/layout.js';
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { LocalCluster } from './local-cluster.js';
+import { kitFiles } from '../../wizard/dir/layout.ts';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 // Clients of all bad manners at once, each kind a process of its own, and one that behaves.
 
-const program = fileURLToPath(new URL('../../bench/neighbour-load.js', import.meta.url));
+const program = fileURLToPath(new URL('../../bench/neighbour-load.ts', import.meta.url));
 const maxPutMs = 15_000;
 
 const kinds = [

@@ -1,7 +1,7 @@
-import { FailoverCaller } from '../../cluster/client/cluster-calls.js';
+import { FailoverCaller } from '../../cluster/client/cluster-calls.ts';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../cluster/wire/services.js';
-import type { LocalCluster } from './local-cluster.js';
+import { kvMethods } from '../../cluster/wire/services.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 // What etcdctl has no words for: transactions inside transactions, and compares of leases and of ranges.
 

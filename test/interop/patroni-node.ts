@@ -4,11 +4,11 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { stringify } from 'yaml';
-import { temporaryFolder } from '../support/folders.js';
-import { freePort } from '../support/ports.js';
-import { execute, type RunningProgram, startStoppable } from '../support/programs.js';
-import { shell } from '../support/shell.js';
-import type { InstalledKit } from './installed-kit.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePort } from '../support/ports.ts';
+import { execute, type RunningProgram, startStoppable } from '../support/programs.ts';
+import { shell } from '../support/shell.ts';
+import type { InstalledKit } from './installed-kit.ts';
 
 /** Patroni refuses to advertise 127.0.0.1. */
 const host = '127.0.0.2';

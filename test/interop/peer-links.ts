@@ -1,6 +1,6 @@
-import { readMemberPid } from '../../wizard/dir/pid-files.js';
-import { execute } from '../support/programs.js';
-import type { LocalCluster } from './local-cluster.js';
+import { readMemberPid } from '../../wizard/dir/pid-files.ts';
+import { execute } from '../support/programs.ts';
+import type { LocalCluster } from './local-cluster.ts';
 
 /** `npm test` puts node_modules/.bin first in PATH, where a dependency of AVA has another program of this name. */
 const nft = '/usr/sbin/nft';

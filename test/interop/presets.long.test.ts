@@ -4,18 +4,18 @@ import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
-import { onServersWith } from '../servers/servers.js';
-import { temporaryFolder } from '../support/folders.js';
-import { copyOut } from '../support/kit-copies.js';
-import { createLink } from '../support/network-link.js';
-import { freePort } from '../support/ports.js';
-import { execute, startProgram, startStoppable } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
-import { inKit, shell } from '../support/shell.js';
-import { eventually } from '../support/wait.js';
-import { startApiServer } from './api-server.js';
-import { passedProbe, type StoreKind, startStore } from './application-stores.js';
-import { installKit } from './installed-kit.js';
+import { onServersWith } from '../servers/servers.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { copyOut } from '../support/kit-copies.ts';
+import { createLink } from '../support/network-link.ts';
+import { freePort } from '../support/ports.ts';
+import { execute, startProgram, startStoppable } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
+import { inKit, shell } from '../support/shell.ts';
+import { eventually } from '../support/wait.ts';
+import { startApiServer } from './api-server.ts';
+import { passedProbe, type StoreKind, startStore } from './application-stores.ts';
+import { installKit } from './installed-kit.ts';
 
 /** @param grant - options of `user add`; none for the preset */
 async function withKit(t: ExecutionContext, kind: StoreKind, user: string, grant: string, host?: string) {

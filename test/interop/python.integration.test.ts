@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { startOurs, startTheirs } from '../differential/servers.js';
-import { execute } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
+import { startOurs, startTheirs } from '../differential/servers.ts';
+import { execute } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
 
 // Two clients that others wrote in another language, one over gRPC and one over the JSON gateway.
 
@@ -10,7 +10,7 @@ import { requires } from '../support/required-tools.js';
 const python = '/usr/bin/python3';
 
 async function answersTo(script: string, url: string): Promise<readonly string[]> {
-  const file = fileURLToPath(new URL(`../../../test/interop/python/${script}`, import.meta.url));
+  const file = fileURLToPath(new URL(`python/${script}`, import.meta.url));
   const { stdout } = await execute(python, [file, new URL(url).port], { timeout: 60_000 });
   // With ports and times in it.
   return stdout.split('\n').filter((line) => !line.includes('debug_error_string'));

@@ -1,5 +1,5 @@
-import { requires } from '../support/required-tools.js';
-import { Comparison } from './comparison.js';
+import { requires } from '../support/required-tools.ts';
+import { Comparison } from './comparison.ts';
 
 // One member of each engine, whose stores may grow to 16 MiB.
 

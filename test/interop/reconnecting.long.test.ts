@@ -1,10 +1,10 @@
 // Needs the whole machine: with a fraction of a core, the handshakes time out.
 
 import { join } from 'node:path';
-import { begin, down } from '../../bench/clusters.js';
-import { reconnectClients } from '../../bench/reconnecting.js';
-import { temporaryFolder } from '../support/folders.js';
-import { onLinux } from '../support/required-tools.js';
+import { begin, down } from '../../bench/clusters.ts';
+import { reconnectClients } from '../../bench/reconnecting.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { onLinux } from '../support/required-tools.ts';
 
 onLinux.serial('1,000 clients that connect at once cause no election, and connected clients are served', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');

@@ -3,11 +3,11 @@
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { onServersWith } from '../servers/servers.js';
-import { until } from '../support/wait.js';
-import { startStore } from './application-stores.js';
-import { installKit } from './installed-kit.js';
-import { createPatroniNode } from './patroni-node.js';
+import { onServersWith } from '../servers/servers.ts';
+import { until } from '../support/wait.ts';
+import { startStore } from './application-stores.ts';
+import { installKit } from './installed-kit.ts';
+import { createPatroniNode } from './patroni-node.ts';
 
 const adminEntry = async (name: string): Promise<string> =>
   `  - { name: ${name}, key: ${await identityToRecipient(await generateIdentity())} }\n`;

@@ -2,15 +2,15 @@ import { spawn } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { issue, makeAuthority } from '../cluster/tls/certificates.js';
-import { Revocations } from '../cluster/tls/revocations.js';
-import { atPort, connectionFlags, etcdctlFor, runEtcdctl } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { freePort } from '../support/ports.js';
-import { execute } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { engines, retryUntil, startMember } from './single-member.js';
+import { issue, makeAuthority } from '../cluster/tls/certificates.ts';
+import { Revocations } from '../cluster/tls/revocations.ts';
+import { atPort, connectionFlags, etcdctlFor, runEtcdctl } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePort } from '../support/ports.ts';
+import { execute } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { engines, retryUntil, startMember } from './single-member.ts';
 
 interface Certificate {
   readonly ca: string;

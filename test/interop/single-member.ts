@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { TlsFiles } from '../support/certificates.js';
-import { main } from '../support/quorate.js';
+import type { TlsFiles } from '../support/certificates.ts';
+import { main } from '../support/quorate.ts';
 
 /** One member of either engine takes the same flags. */
 export const engines: readonly (readonly [name: string, program: string, args: readonly string[]])[] = [

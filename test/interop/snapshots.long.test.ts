@@ -3,12 +3,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
-import { etcdMinorVersion } from '../support/etcd.js';
-import { mountNamespace, withMountNamespace } from '../support/mounts.js';
-import { execute } from '../support/programs.js';
-import { type Ended, main, runHere, start } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
-import { LocalCluster } from './local-cluster.js';
+import { etcdMinorVersion } from '../support/etcd.ts';
+import { mountNamespace, withMountNamespace } from '../support/mounts.ts';
+import { execute } from '../support/programs.ts';
+import { type Ended, main, runHere, start } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
+import { LocalCluster } from './local-cluster.ts';
 
 // conformance: Maintenance.Snapshot Maintenance.HashKV
 

@@ -5,14 +5,14 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { connectAllOrThrow } from '../../wizard/members/runtime/ssh/connect.js';
-import { withSshPool } from '../../wizard/members/runtime/ssh/ssh-pool.js';
-import type { WizardError } from '../../wizard/util/errors/errors.js';
-import { plannedCluster } from '../support/local-cluster.js';
-import { freePort } from '../support/ports.js';
-import { main } from '../support/quorate.js';
-import { answer, openPane, type Pane } from '../support/tmux.js';
-import { passphrase, startSshd, withSshd } from './sshd.js';
+import { connectAllOrThrow } from '../../wizard/members/runtime/ssh/connect.ts';
+import { withSshPool } from '../../wizard/members/runtime/ssh/ssh-pool.ts';
+import type { WizardError } from '../../wizard/util/errors/errors.ts';
+import { plannedCluster } from '../support/local-cluster.ts';
+import { freePort } from '../support/ports.ts';
+import { main } from '../support/quorate.ts';
+import { answer, openPane, type Pane } from '../support/tmux.ts';
+import { passphrase, startSshd, withSshd } from './sshd.ts';
 
 function logIn(ssh: { config: string; key?: string }, ...destinations: readonly string[]): Promise<void> {
   const signal = AbortSignal.timeout(60_000);

@@ -4,9 +4,9 @@ import { execFileSync, spawn } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { freePort } from '../support/ports.js';
-import { asRoot } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePort } from '../support/ports.ts';
+import { asRoot } from '../support/required-tools.ts';
 
 export const withSshd = asRoot('sshd', 'ssh', 'unshare', 'tmux');
 export const passphrase = 'open sesame';

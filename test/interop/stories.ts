@@ -38,4 +38,4 @@ function parseStory(text: string): Story {
 }
 
 export const readStory = (name: string): Story =>
-  parseStory(readFileSync(new URL(`../../../test/interop/stories/${name}.txt`, import.meta.url), 'utf8'));
+  parseStory(readFileSync(new URL(`stories/${name}.txt`, import.meta.url), 'utf8'));

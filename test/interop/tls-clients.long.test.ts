@@ -5,19 +5,19 @@ import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
 import { quoteShell } from '#templates';
-import { offlineOptions } from '../support/chromium.js';
-import { atPort, etcdctlFor, kitIn } from '../support/etcdctl.js';
-import { keyTypesIn } from '../support/keys.js';
-import { copyOut } from '../support/kit-copies.js';
-import { plannedCluster } from '../support/local-cluster.js';
-import { freePort } from '../support/ports.js';
-import { startProgram } from '../support/programs.js';
-import { requires } from '../support/required-tools.js';
-import { shared } from '../support/shared-fixture.js';
-import { shell } from '../support/shell.js';
-import { eventually } from '../support/wait.js';
-import { runOk } from '../wizard/portal/kits.js';
-import { startApiServer } from './api-server.js';
+import { offlineOptions } from '../support/chromium.ts';
+import { atPort, etcdctlFor, kitIn } from '../support/etcdctl.ts';
+import { keyTypesIn } from '../support/keys.ts';
+import { copyOut } from '../support/kit-copies.ts';
+import { plannedCluster } from '../support/local-cluster.ts';
+import { freePort } from '../support/ports.ts';
+import { startProgram } from '../support/programs.ts';
+import { requires } from '../support/required-tools.ts';
+import { shared } from '../support/shared-fixture.ts';
+import { shell } from '../support/shell.ts';
+import { eventually } from '../support/wait.ts';
+import { runOk } from '../wizard/portal/kits.ts';
+import { startApiServer } from './api-server.ts';
 
 interface Site {
   /** A copy of root's kit, with exports. */

@@ -1,13 +1,13 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { version } from '../../wizard/version.js';
-import { quorate } from '../support/quorate.js';
-import { lastRelease, releasedMain } from '../support/released.js';
-import { until } from '../support/wait.js';
-import { checkCopies, copyOf } from './copies.js';
-import { LocalCluster } from './local-cluster.js';
-import { Writers } from './writers.js';
+import { version } from '../../wizard/version.ts';
+import { quorate } from '../support/quorate.ts';
+import { lastRelease, releasedMain } from '../support/released.ts';
+import { until } from '../support/wait.ts';
+import { checkCopies, copyOf } from './copies.ts';
+import { LocalCluster } from './local-cluster.ts';
+import { Writers } from './writers.ts';
 
 test('members of the last release are replaced one by one under load, and no acknowledged write is lost', async (t) => {
   const before = await releasedMain();

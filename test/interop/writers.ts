@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
-import type { LocalCluster } from './local-cluster.js';
+import type { LocalCluster } from './local-cluster.ts';
 
 const attemptMs = 3000;
 const pauseMs = 50;

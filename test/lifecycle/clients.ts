@@ -1,6 +1,6 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Credentials } from './etcdctl.js';
+import type { Credentials } from './etcdctl.ts';
 
 /** A user's own copy of a client kit. */
 export interface Kit {

@@ -1,11 +1,11 @@
 // The invariant of convergence. Each member is asked on its own, because a second cluster looks healthy from the
 // inside.
 
-import { credentialsOf } from './clients.js';
-import { describeResponse, etcdctlWithRetries } from './etcdctl.js';
-import { execute } from './processes.js';
-import { allChecks, Violation } from './violation.js';
-import type { World } from './world.js';
+import { credentialsOf } from './clients.ts';
+import { describeResponse, etcdctlWithRetries } from './etcdctl.ts';
+import { execute } from './processes.ts';
+import { allChecks, Violation } from './violation.ts';
+import type { World } from './world.ts';
 
 type PlacedMember = [name: string, host: number];
 

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { asUser, isAllowed } from '../support/etcdctl.js';
-import { appliedCluster } from '../support/local-cluster.js';
-import { requires } from '../support/required-tools.js';
-import { credentialsOf } from './clients.js';
-import { etcdctl, etcdctlWithRetries } from './etcdctl.js';
-import type { Site } from './site.js';
+import { asUser, isAllowed } from '../support/etcdctl.ts';
+import { appliedCluster } from '../support/local-cluster.ts';
+import { requires } from '../support/required-tools.ts';
+import { credentialsOf } from './clients.ts';
+import { etcdctl, etcdctlWithRetries } from './etcdctl.ts';
+import type { Site } from './site.ts';
 
 const here: Pick<Site, 'onAdminMachine'> = { onAdminMachine: (program, ...args) => [program, args] };
 

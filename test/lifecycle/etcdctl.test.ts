@@ -1,7 +1,7 @@
 // Lines of etcdctl 3.4 that depend on timing, so that etcdctl.integration.test.ts can't provoke them.
 
 import test from 'ava';
-import { showsRefusal } from '../support/etcdctl.js';
+import { showsRefusal } from '../support/etcdctl.ts';
 
 const failure = (cause: string): string =>
   `grpc: addrConn.createTransport failed to connect to {10.0.0.1:2379 <nil>}. Err: ${cause}. Reconnecting...\n`;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { connectionFlags, type EtcdctlResult, runEtcdctl } from '../support/etcdctl.js';
-import type { Site } from './site.js';
+import { connectionFlags, type EtcdctlResult, runEtcdctl } from '../support/etcdctl.ts';
+import type { Site } from './site.ts';
 
 /** Files and addresses with which a client connects. */
 export interface Credentials {

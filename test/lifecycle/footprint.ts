@@ -1,7 +1,7 @@
 // The invariants of scope and ownership.
-import type { Scope } from './operations/operation.js';
-import { Violation } from './violation.js';
-import type { Outage, World } from './world.js';
+import type { Scope } from './operations/operation.ts';
+import { Violation } from './violation.ts';
+import type { Outage, World } from './world.ts';
 
 /** What only some steps may change. */
 export type Footprint = Readonly<Record<Scope, ReadonlyMap<string, string>>> & { readonly foreign: string };

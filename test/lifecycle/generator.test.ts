@@ -1,9 +1,9 @@
 import test from 'ava';
-import { checkProperty, fc } from '../support/fast-check.js';
-import { SequenceArbitrary } from './generator.js';
-import { hintOf, kitsToRenew, kitsToSend } from './instructions.js';
-import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.js';
-import { writtenSequences } from './written.js';
+import { checkProperty, fc } from '../support/fast-check.ts';
+import { SequenceArbitrary } from './generator.ts';
+import { hintOf, kitsToRenew, kitsToSend } from './instructions.ts';
+import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.ts';
+import { writtenSequences } from './written.ts';
 
 const sequences = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: true });
 const namesIn = ({ steps }: Sequence): string[] => steps.map(({ name }) => name);

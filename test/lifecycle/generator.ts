@@ -1,10 +1,10 @@
 import { type Random, Value } from 'fast-check';
-import { type Engine, initialModel, type Model } from './model.js';
-import type { Args, Operation } from './operations/operation.js';
-import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.js';
-import type { SiteKind } from './site.js';
-import { chance, fraction, pick, pickWeighted, StepsArbitrary } from './steps-arbitrary.js';
-import type { RandomOptions } from './trials.js';
+import { type Engine, initialModel, type Model } from './model.ts';
+import type { Args, Operation } from './operations/operation.ts';
+import { type OperationName, operations, operationsOn, possibleSteps, type Sequence, type Step } from './sequence.ts';
+import type { SiteKind } from './site.ts';
+import { chance, fraction, pick, pickWeighted, StepsArbitrary } from './steps-arbitrary.ts';
+import type { RandomOptions } from './trials.ts';
 
 export interface GeneratorOptions extends RandomOptions<Sequence> {
   readonly engine: Engine;

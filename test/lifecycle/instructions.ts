@@ -1,6 +1,6 @@
 // Reads what a command's output tells the administrator to do.
-import { commands } from '../../wizard/ui/cli/catalogue/catalogue.js';
-import { memberNames, userNames } from './model.js';
+import { commands } from '../../wizard/ui/cli/catalogue/catalogue.ts';
+import { memberNames, userNames } from './model.ts';
 
 const names = (pattern: RegExp, output: string): string[] =>
   [...output.matchAll(pattern)].flatMap(([, list = '']) => list.split(', '));

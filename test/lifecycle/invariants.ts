@@ -4,14 +4,14 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Outcome } from '../support/etcdctl.js';
-import { type Clients, credentialsOf, type EndedKit, type Kit } from './clients.js';
-import { checkConvergence } from './convergence.js';
-import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.js';
-import { mayWrite } from './model.js';
-import { checkReports } from './reports.js';
-import { allChecks, type Invariant, Violation } from './violation.js';
-import type { World } from './world.js';
+import type { Outcome } from '../support/etcdctl.ts';
+import { type Clients, credentialsOf, type EndedKit, type Kit } from './clients.ts';
+import { checkConvergence } from './convergence.ts';
+import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.ts';
+import { mayWrite } from './model.ts';
+import { checkReports } from './reports.ts';
+import { allChecks, type Invariant, Violation } from './violation.ts';
+import type { World } from './world.ts';
 
 /** Every member that should be serving has every acknowledged write. */
 async function checkData(world: World, unavailable: Invariant): Promise<void> {

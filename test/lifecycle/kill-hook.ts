@@ -1,4 +1,4 @@
-// `node --import kill-hook.js`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames
+// `node --import kill-hook.ts`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames
 // and links, by which files are written, child processes, and requests to the store. Counting hits the same place in a
 // replay, as a timer would not. With KILL_AT_WRITE, requests that only read are not counted, nor are locks. With
 // KILL_AFTER, kills it once it has printed that text.

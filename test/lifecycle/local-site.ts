@@ -1,11 +1,11 @@
 import { mkdir, readdir, readFile, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { mayBeAlive, processIdentity } from '../../wizard/dir/process-identity.js';
-import { freePorts } from '../support/ports.js';
-import { runHere } from '../support/quorate.js';
-import { until } from '../support/wait.js';
-import { type CommandLine, digest, type Output, readTree } from './processes.js';
-import type { Installation, Site } from './site.js';
+import { mayBeAlive, processIdentity } from '../../wizard/dir/process-identity.ts';
+import { freePorts } from '../support/ports.ts';
+import { runHere } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
+import { type CommandLine, digest, type Output, readTree } from './processes.ts';
+import type { Installation, Site } from './site.ts';
 
 const readOrEmpty = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 

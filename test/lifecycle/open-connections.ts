@@ -1,9 +1,9 @@
 // Users whose access a step ends have a watch open during that step.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Credentials, credentialFlags } from './etcdctl.js';
-import { Violation } from './violation.js';
-import type { World } from './world.js';
+import { type Credentials, credentialFlags } from './etcdctl.ts';
+import { Violation } from './violation.ts';
+import type { World } from './world.ts';
 
 const key = '/app/watched';
 const pollMs = 100;

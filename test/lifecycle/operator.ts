@@ -2,11 +2,11 @@ import { createPrivateKey } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { main, runHere } from '../support/quorate.js';
-import { hintOf, pendingCommand } from './instructions.js';
-import { digest, digests, execute, type Output, readTree } from './processes.js';
-import type { Site } from './site.js';
-import { Violation } from './violation.js';
+import { main, runHere } from '../support/quorate.ts';
+import { hintOf, pendingCommand } from './instructions.ts';
+import { digest, digests, execute, type Output, readTree } from './processes.ts';
+import type { Site } from './site.ts';
+import { Violation } from './violation.ts';
 
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
@@ -46,7 +46,7 @@ export interface RunOptions {
   readonly killAfter?: string;
 }
 
-const killHook = new URL('kill-hook.js', import.meta.url).href;
+const killHook = new URL('kill-hook.ts', import.meta.url).href;
 const maxAttempts = 4;
 /** Members' data and logs change while no command runs. */
 const volatilePaths = /\/(data|run)$|-lock$/;

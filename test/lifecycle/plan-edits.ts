@@ -1,13 +1,13 @@
 // Edits of the plan, which steps combine. Each is one word, such as `san` or `role=ann,reader`.
 
-import { checkServedName } from './convergence.js';
-import { checkRequestLimit } from './invariants.js';
-import { hostsWithoutMember, type Model, memberNames, type Role, rolesOf, withUser } from './model.js';
-import { onSpareHost } from './operations/members.js';
-import { type Args, always, combine, unchanged, when } from './operations/operation.js';
-import { freeNames, inPlan, withoutUser } from './operations/users.js';
-import type { EditablePlan } from './operator.js';
-import type { World } from './world.js';
+import { checkServedName } from './convergence.ts';
+import { checkRequestLimit } from './invariants.ts';
+import { hostsWithoutMember, type Model, memberNames, type Role, rolesOf, withUser } from './model.ts';
+import { onSpareHost } from './operations/members.ts';
+import { type Args, always, combine, unchanged, when } from './operations/operation.ts';
+import { freeNames, inPlan, withoutUser } from './operations/users.ts';
+import type { EditablePlan } from './operator.ts';
+import type { World } from './world.ts';
 
 interface PlanEdit {
   choices(model: Model): readonly Args[];

@@ -4,17 +4,17 @@ import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { mayBeAlive } from '../../wizard/dir/process-identity.js';
-import { recordPlan } from '../support/record.js';
-import { until } from '../support/wait.js';
-import { signInLink } from '../wizard/portal/kits.js';
-import type { TestProvider } from '../wizard/portal/provider.js';
-import type { Clients, Kit } from './clients.js';
-import { type Model, portalRoles } from './model.js';
-import type { Operator } from './operator.js';
-import { childEnvironment, execute, type Output } from './processes.js';
-import type { Site } from './site.js';
-import { Violation } from './violation.js';
+import { mayBeAlive } from '../../wizard/dir/process-identity.ts';
+import { recordPlan } from '../support/record.ts';
+import { until } from '../support/wait.ts';
+import { signInLink } from '../wizard/portal/kits.ts';
+import type { TestProvider } from '../wizard/portal/provider.ts';
+import type { Clients, Kit } from './clients.ts';
+import { type Model, portalRoles } from './model.ts';
+import type { Operator } from './operator.ts';
+import { childEnvironment, execute, type Output } from './processes.ts';
+import type { Site } from './site.ts';
+import { Violation } from './violation.ts';
 
 interface PortalContext {
   readonly folder: string;
@@ -121,7 +121,7 @@ export class Portal {
 
   /** @returns the plan's `portal.signIn` */
   async #startProvider(): Promise<object> {
-    const { runningProvider } = await import('../wizard/portal/provider.js');
+    const { runningProvider } = await import('../wizard/portal/provider.ts');
     const owner = { teardown: (teardown: () => unknown) => this.#teardowns.unshift(teardown) };
     this.#provider = await runningProvider(owner as unknown as ExecutionContext, false);
     const { start, settings, environment } = this.#provider.signIn;

@@ -1,10 +1,10 @@
-import { main } from '../support/quorate.js';
-import type { Requirement } from '../support/required-tools.js';
-import { currentBuilds, ownClusters } from './search.js';
-import { parseSequence } from './sequence.js';
-import type { SiteKind } from './site.js';
-import { expectToPass } from './trials.js';
-import type { WrittenSequence } from './written.js';
+import { main } from '../support/quorate.ts';
+import type { Requirement } from '../support/required-tools.ts';
+import { currentBuilds, ownClusters } from './search.ts';
+import { parseSequence } from './sequence.ts';
+import type { SiteKind } from './site.ts';
+import { expectToPass } from './trials.ts';
+import type { WrittenSequence } from './written.ts';
 
 export function testSequence(needs: Requirement, site: SiteKind, written: WrittenSequence): void {
   needs.serial(written.title, async (t) => {

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import pRetry from 'p-retry';
-import type { StatusReport } from '../../wizard/operations/health/report.js';
-import { findDoctorErrors } from '../support/final-checks/doctor.js';
-import { etcdctl } from './etcdctl.js';
-import { rolesOf } from './model.js';
-import { allChecks, Violation } from './violation.js';
-import type { World } from './world.js';
+import type { StatusReport } from '../../wizard/operations/health/report.ts';
+import { findDoctorErrors } from '../support/final-checks/doctor.ts';
+import { etcdctl } from './etcdctl.ts';
+import { rolesOf } from './model.ts';
+import { allChecks, Violation } from './violation.ts';
+import type { World } from './world.ts';
 
 function expectNames(what: string, found: readonly string[], expected: readonly string[], user?: string): void {
   if (isDeepStrictEqual(found.toSorted(), expected.toSorted())) return;

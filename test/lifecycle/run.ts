@@ -1,17 +1,17 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { requireNoneExposed, requireSoundCluster } from '../support/final-checks/index.js';
-import { findExposedSecrets } from '../support/final-checks/secrets.js';
-import { checkFootprint, type Footprint, footprintOf } from './footprint.js';
-import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.js';
-import { LocalSite } from './local-site.js';
-import { initialModel } from './model.js';
-import { OpenConnections } from './open-connections.js';
-import { formatStep, operations, type Sequence, type Step } from './sequence.js';
-import type { Site, SiteKind } from './site.js';
-import { allChecks, type Invariant, Violation } from './violation.js';
-import { type Builds, World } from './world.js';
+import { requireNoneExposed, requireSoundCluster } from '../support/final-checks/index.ts';
+import { findExposedSecrets } from '../support/final-checks/secrets.ts';
+import { checkFootprint, type Footprint, footprintOf } from './footprint.ts';
+import { checkAfterFailure, checkContinuously, checkNotRejected, checkState } from './invariants.ts';
+import { LocalSite } from './local-site.ts';
+import { initialModel } from './model.ts';
+import { OpenConnections } from './open-connections.ts';
+import { formatStep, operations, type Sequence, type Step } from './sequence.ts';
+import type { Site, SiteKind } from './site.ts';
+import { allChecks, type Invariant, Violation } from './violation.ts';
+import { type Builds, World } from './world.ts';
 
 export interface Failure {
   /**
@@ -84,7 +84,7 @@ async function createSite(kind: SiteKind, folder: string, dir: string, { setup }
   const { hosts } = initialModel(setup);
   if (kind === 'local') return LocalSite.create(folder, dir, hosts);
   // Importing it boots a container, to see whether that is possible.
-  return (await import('./server-site.js')).ServerSite.create(setup.engine, hosts);
+  return (await import('./server-site.ts')).ServerSite.create(setup.engine, hosts);
 }
 
 /** Sets up a cluster, takes the steps, and checks the invariants after each. */

@@ -1,6 +1,6 @@
-import { requires } from '../support/required-tools.js';
-import { currentBuilds, ownClusters } from './search.js';
-import { search, setting } from './trials.js';
+import { requires } from '../support/required-tools.ts';
+import { currentBuilds, ownClusters } from './search.ts';
+import { search, setting } from './trials.ts';
 
 // The random search. README.md beside this file lists its variables.
 

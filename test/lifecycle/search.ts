@@ -1,12 +1,12 @@
-import { main } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { SequenceArbitrary } from './generator.js';
-import type { Engine } from './model.js';
-import { runSequence } from './run.js';
-import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.js';
-import type { SiteKind } from './site.js';
-import type { Subject } from './trials.js';
-import type { Builds } from './world.js';
+import { main } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { SequenceArbitrary } from './generator.ts';
+import type { Engine } from './model.ts';
+import { runSequence } from './run.ts';
+import { formatSequence, operationsOn, parseSequence, type Sequence } from './sequence.ts';
+import type { SiteKind } from './site.ts';
+import type { Subject } from './trials.ts';
+import type { Builds } from './world.ts';
 
 export const currentBuilds = async (): Promise<Builds> => ({
   underTest: main,

@@ -1,18 +1,18 @@
-import { type Engine, initialModel, type Model, type Setup } from './model.js';
-import { certificateOperations } from './operations/certificates.js';
-import { editOperations } from './operations/edits.js';
-import { events } from './operations/events.js';
-import { grantOperations } from './operations/grants.js';
-import { lostDirOperations } from './operations/lost-dir.js';
-import { maintenanceOperations } from './operations/maintenance.js';
-import { memberOperations } from './operations/members.js';
-import { mistakes } from './operations/mistakes.js';
-import type { Args, Operation } from './operations/operation.js';
-import { ownAccessOperations } from './operations/own-access.js';
-import { recoveryOperations } from './operations/recovery.js';
-import { ssoOperations } from './operations/sso.js';
-import { userOperations } from './operations/users.js';
-import type { SiteKind } from './site.js';
+import { type Engine, initialModel, type Model, type Setup } from './model.ts';
+import { certificateOperations } from './operations/certificates.ts';
+import { editOperations } from './operations/edits.ts';
+import { events } from './operations/events.ts';
+import { grantOperations } from './operations/grants.ts';
+import { lostDirOperations } from './operations/lost-dir.ts';
+import { maintenanceOperations } from './operations/maintenance.ts';
+import { memberOperations } from './operations/members.ts';
+import { mistakes } from './operations/mistakes.ts';
+import type { Args, Operation } from './operations/operation.ts';
+import { ownAccessOperations } from './operations/own-access.ts';
+import { recoveryOperations } from './operations/recovery.ts';
+import { ssoOperations } from './operations/sso.ts';
+import { userOperations } from './operations/users.ts';
+import type { SiteKind } from './site.ts';
 
 const table = {
   ...userOperations,

@@ -1,12 +1,12 @@
 import { mkdir, readFile, readlink, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type AdminMachine, programOf, withCommandHost } from '../servers/quorate.js';
-import { bootServers, type Server, type Servers } from '../servers/servers.js';
-import { Teardowns } from '../support/teardowns.js';
-import type { Engine } from './model.js';
-import { type CommandLine, digests, type Output, readTree } from './processes.js';
-import type { Installation, Site } from './site.js';
+import { type AdminMachine, programOf, withCommandHost } from '../servers/quorate.ts';
+import { bootServers, type Server, type Servers } from '../servers/servers.ts';
+import { Teardowns } from '../support/teardowns.ts';
+import type { Engine } from './model.ts';
+import { type CommandLine, digests, type Output, readTree } from './processes.ts';
+import type { Installation, Site } from './site.ts';
 
 const adminAddress = '10.78.0.1';
 const sharedFolders = ['etc', 'etc/systemd', 'etc/systemd/system', 'opt', 'usr/local/bin', 'var/lib'];

@@ -1,4 +1,4 @@
-import type { CommandLine, Output } from './processes.js';
+import type { CommandLine, Output } from './processes.ts';
 
 export type SiteKind = 'local' | 'servers';
 

@@ -1,5 +1,5 @@
 import { Arbitrary, type Random, Value } from 'fast-check';
-import type { Step } from './sequence.js';
+import type { Step } from './sequence.ts';
 
 export interface HasSteps {
   readonly steps: readonly Step<string>[];

@@ -2,11 +2,11 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Arbitrary } from 'fast-check';
-import { mapConcurrent } from '../../wizard/util/concurrent.js';
-import { checkProperty, fc } from '../support/fast-check.js';
-import { sized, testSeed } from '../support/size.js';
-import type { Result } from './run.js';
-import type { HasSteps, StepsRun } from './steps-arbitrary.js';
+import { mapConcurrent } from '../../wizard/util/concurrent.ts';
+import { checkProperty, fc } from '../support/fast-check.ts';
+import { sized, testSeed } from '../support/size.ts';
+import type { Result } from './run.ts';
+import type { HasSteps, StepsRun } from './steps-arbitrary.ts';
 
 export interface RandomOptions<Sequence> {
   readonly length: number;

@@ -1,16 +1,16 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
-import { engineFields } from '../support/flawed-etcd.js';
-import { Clients, credentialsOf, type Kit } from './clients.js';
-import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.js';
-import { hintOf, kitsToRenew, kitsToSend, usersToInvite, usersToSignIn } from './instructions.js';
-import { bystander, initialModel, type Model, type Setup, spareHost } from './model.js';
-import { Operator, type OperatorListener } from './operator.js';
-import { Portal } from './portal.js';
-import { copyFolder, type Output } from './processes.js';
-import type { Site } from './site.js';
-import { type Invariant, Violation } from './violation.js';
+import { engineFields } from '../support/flawed-etcd.ts';
+import { Clients, credentialsOf, type Kit } from './clients.ts';
+import { type Credentials, describeResponse, etcdctl, etcdctlWithRetries } from './etcdctl.ts';
+import { hintOf, kitsToRenew, kitsToSend, usersToInvite, usersToSignIn } from './instructions.ts';
+import { bystander, initialModel, type Model, type Setup, spareHost } from './model.ts';
+import { Operator, type OperatorListener } from './operator.ts';
+import { Portal } from './portal.ts';
+import { copyFolder, type Output } from './processes.ts';
+import type { Site } from './site.ts';
+import { type Invariant, Violation } from './violation.ts';
 
 /** Bins of the versions. */
 export interface Builds {

@@ -1,4 +1,4 @@
-import { testWritten } from './adopted/replay.js';
-import { quickSequences } from './adopted/written.js';
+import { testWritten } from './adopted/replay.ts';
+import { quickSequences } from './adopted/written.ts';
 
 testWritten(quickSequences);

@@ -1,7 +1,7 @@
-import { onServers } from '../servers/servers.js';
-import { hostsChangedByHand } from './by-hand/run.js';
-import { parseSequence } from './by-hand/sequence.js';
-import { expectToPass } from './trials.js';
+import { onServers } from '../servers/servers.ts';
+import { hostsChangedByHand } from './by-hand/run.ts';
+import { parseSequence } from './by-hand/sequence.ts';
+import { expectToPass } from './trials.ts';
 
 const sequences = {
   'work by hand on a host is named and repaired':

@@ -1,5 +1,5 @@
-import { onServers } from '../servers/servers.js';
-import { testSequence } from './replay.js';
-import { writtenSequences } from './written.js';
+import { onServers } from '../servers/servers.ts';
+import { testSequence } from './replay.ts';
+import { writtenSequences } from './written.ts';
 
 for (const sequence of writtenSequences.servers) testSequence(onServers, 'servers', sequence);

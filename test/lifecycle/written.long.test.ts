@@ -1,6 +1,6 @@
-import { requires } from '../support/required-tools.js';
-import { testSequence } from './replay.js';
-import { writtenSequences } from './written.js';
+import { requires } from '../support/required-tools.ts';
+import { testSequence } from './replay.ts';
+import { writtenSequences } from './written.ts';
 
 const { included, etcd } = writtenSequences;
 

@@ -1,4 +1,4 @@
-import { cacheCases } from './cases/caches.js';
-import { testLimits } from './limit-case.js';
+import { cacheCases } from './cases/caches.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(cacheCases);

@@ -1,4 +1,4 @@
-import { cancellationCases } from './cases/http2.js';
-import { testLimits } from './limit-case.js';
+import { cancellationCases } from './cases/http2.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(cancellationCases);

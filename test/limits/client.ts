@@ -6,11 +6,11 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2';
 import { status } from '@grpc/grpc-js';
-import { FrameReader } from '../../cluster/wire/grpc-frames.js';
-import type { Method } from '../../cluster/wire/method.js';
-import { kvMethods } from '../../cluster/wire/services.js';
-import { framed } from '../cluster/api/raw-calls.js';
-import type { Member } from './members.js';
+import { FrameReader } from '../../cluster/wire/grpc-frames.ts';
+import type { Method } from '../../cluster/wire/method.ts';
+import { kvMethods } from '../../cluster/wire/services.ts';
+import { framed } from '../cluster/api/raw-calls.ts';
+import type { Member } from './members.ts';
 
 /** How a call or connection ended: `OK`, a gRPC status with its message, or a transport error. */
 export type Outcome = string;

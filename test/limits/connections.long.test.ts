@@ -1,4 +1,4 @@
-import { connectionCases } from './cases/connections.js';
-import { testLimits } from './limit-case.js';
+import { connectionCases } from './cases/connections.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(connectionCases);

@@ -1,4 +1,4 @@
-import { consensusCases } from './cases/consensus.js';
-import { testLimits } from './limit-case.js';
+import { consensusCases } from './cases/consensus.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(consensusCases);

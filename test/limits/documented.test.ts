@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { cacheCases } from './cases/caches.js';
-import { connectionCases } from './cases/connections.js';
-import { consensusCases } from './cases/consensus.js';
-import { cancellationCases, http2Cases } from './cases/http2.js';
-import { requestCases } from './cases/requests.js';
-import { responseCases } from './cases/responses.js';
+import { cacheCases } from './cases/caches.ts';
+import { connectionCases } from './cases/connections.ts';
+import { consensusCases } from './cases/consensus.ts';
+import { cancellationCases, http2Cases } from './cases/http2.ts';
+import { requestCases } from './cases/requests.ts';
+import { responseCases } from './cases/responses.ts';
 
 const cases = [
   cacheCases,

@@ -1,4 +1,4 @@
-import { http2Cases } from './cases/http2.js';
-import { testLimits } from './limit-case.js';
+import { http2Cases } from './cases/http2.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(http2Cases);

@@ -1,12 +1,12 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { cpuSeconds, memoryMegabytes } from '../../bench/processes.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import type { Client, Outcome } from './client.js';
-import type { ClusterOptions, Member } from './members.js';
-import { createScene, type Scene } from './scene.js';
+import { cpuSeconds, memoryMegabytes } from '../../bench/processes.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import type { Client, Outcome } from './client.ts';
+import type { ClusterOptions, Member } from './members.ts';
+import { createScene, type Scene } from './scene.ts';
 
 export interface LimitCase extends ClusterOptions {
   /** For a documented limit, its subject in docs/reference/store-limits.md. */

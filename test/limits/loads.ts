@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
-import { kvMethods, watchMethods } from '../../cluster/wire/services.js';
-import { type Client, encode, type Outcome, outcomeOf } from './client.js';
-import type { Member } from './members.js';
-import type { Scene } from './scene.js';
+import { kvMethods, watchMethods } from '../../cluster/wire/services.ts';
+import { type Client, encode, type Outcome, outcomeOf } from './client.ts';
+import type { Member } from './members.ts';
+import type { Scene } from './scene.ts';
 
 export const kibibyte = 1024;
 export const mebibyte = 1024 ** 2;

@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { written } from '../interop/single-member.js';
-import { testAuthority } from '../support/certificates.js';
-import { temporaryFolder } from '../support/folders.js';
-import { freePort } from '../support/ports.js';
-import { until } from '../support/wait.js';
+import { written } from '../interop/single-member.ts';
+import { testAuthority } from '../support/certificates.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { freePort } from '../support/ports.ts';
+import { until } from '../support/wait.ts';
 
-const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
+const main = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
 export interface ClusterOptions {
   /** Default: 1. */

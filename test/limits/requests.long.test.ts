@@ -1,4 +1,4 @@
-import { requestCases } from './cases/requests.js';
-import { testLimits } from './limit-case.js';
+import { requestCases } from './cases/requests.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(requestCases);

@@ -1,4 +1,4 @@
-import { responseCases } from './cases/responses.js';
-import { testLimits } from './limit-case.js';
+import { responseCases } from './cases/responses.ts';
+import { testLimits } from './limit-case.ts';
 
 testLimits(responseCases);

@@ -1,8 +1,8 @@
 import { connect, type Socket } from 'node:net';
 import type { ExecutionContext } from 'ava';
-import { maintenanceMethods } from '../../cluster/wire/services.js';
-import { Client } from './client.js';
-import { type ClusterOptions, type Member, startMembers } from './members.js';
+import { maintenanceMethods } from '../../cluster/wire/services.ts';
+import { Client } from './client.ts';
+import { type ClusterOptions, type Member, startMembers } from './members.ts';
 
 /** The cluster of one test, and its connections. */
 export interface Scene {

@@ -3,13 +3,13 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main, quorate } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
+import { version } from '../../wizard/version.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main, quorate } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
 
-const top = fileURLToPath(new URL('../../../', import.meta.url));
+const top = fileURLToPath(new URL('../../', import.meta.url));
 
 test('the version is printed without loading another file', async (t) => {
   const alone = join(temporaryFolder(t), 'main.js');

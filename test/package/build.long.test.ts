@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import type { Metafile } from 'esbuild';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { quorate } from '../support/quorate.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { quorate } from '../support/quorate.ts';
 
-const top = fileURLToPath(new URL('../../../', import.meta.url));
+const top = fileURLToPath(new URL('../../', import.meta.url));
 
 /** A copy of the project that can be built. */
 async function copyProject(t: ExecutionContext): Promise<string> {
   const folder = temporaryFolder(t);
-  for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/cluster/wire', 'dist/bundle'])
+  for (const path of ['pki', 'cluster', 'wizard', 'templates', 'scripts', 'dist/bundle'])
     cpSync(join(top, path), join(folder, path), { recursive: true });
   for (const path of ['test', 'bench']) mkdirSync(join(folder, path));
   for (const path of ['package.json', 'package-lock.json', 'tsconfig.json'])
@@ -38,7 +38,7 @@ test('a build succeeds when other processes exit while it looks for running memb
   const stale = join(folder, 'dist/bundle/stale.js');
   writeFileSync(stale, '');
   const flags = ['--import', `data:text/javascript,${encodeURIComponent(exiting)}`];
-  await execute(process.execPath, [...flags, 'scripts/build.mjs'], { cwd: folder });
+  await execute(process.execPath, [...flags, 'scripts/build.ts'], { cwd: folder });
   t.false(existsSync(stale));
 });
 
@@ -46,9 +46,9 @@ test('a build keeps the files of the last one while a program runs from them', a
   const folder = await copyProject(t);
   const bin = join(folder, 'dist/bundle/main.js');
   const { outputs }: Metafile = JSON.parse(readFileSync(join(top, 'dist/metafile.json'), 'utf8'));
-  const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'dist/wizard/ui/cli/commands/status.js';
+  const isStatus = (file: string): boolean => outputs[file]?.entryPoint === 'wizard/ui/cli/commands/status.ts';
   const loadedLater = join(folder, Object.keys(outputs).find(isStatus) ?? 'missing');
-  const build = () => execute(process.execPath, ['scripts/build.mjs'], { cwd: folder });
+  const build = () => execute(process.execPath, ['scripts/build.ts'], { cwd: folder });
   const status = join(folder, 'wizard/ui/cli/commands/status.ts');
   writeFileSync(status, `${readFileSync(status, 'utf8')}\nexport const changed = true;\n`);
 

@@ -6,12 +6,12 @@ import { mkdir, symlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { temporaryFolder } from '../support/folders.js';
-import { guidePages, serversPage, shellCommandsOf } from '../support/guide.js';
-import { codeBlocks } from '../support/markdown.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { guidePages, serversPage, shellCommandsOf } from '../support/guide.ts';
+import { codeBlocks } from '../support/markdown.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
 
 // In namespaces of its own: the commands use the default ports, and no member outlives them.
 const isolated = 'unshare --map-root-user --net --pid --fork --kill-child --mount-proc';

@@ -7,14 +7,14 @@ import { machine } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { version } from '../../wizard/version.js';
-import { bootServers, onServersWith } from '../servers/servers.js';
-import { temporaryFolder } from '../support/folders.js';
-import { codeBlocks } from '../support/markdown.js';
-import { execute, executeOnline } from '../support/programs.js';
-import { asRoot } from '../support/required-tools.js';
-import { shared } from '../support/shared-fixture.js';
-import { openPane } from '../support/tmux.js';
+import { version } from '../../wizard/version.ts';
+import { bootServers, onServersWith } from '../servers/servers.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { codeBlocks } from '../support/markdown.ts';
+import { execute, executeOnline } from '../support/programs.ts';
+import { asRoot } from '../support/required-tools.ts';
+import { shared } from '../support/shared-fixture.ts';
+import { openPane } from '../support/tmux.ts';
 
 const { serial } = asRoot('git', 'setpriv', 'tmux', 'etcdctl');
 

@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { findDeadLinks } from '../support/markdown.js';
-import { execute } from '../support/programs.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { findDeadLinks } from '../support/markdown.ts';
+import { execute } from '../support/programs.ts';
 
 test('no page of the npm package links to a file that the package lacks', async (t) => {
   const folder = temporaryFolder(t);

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/folders.js';
-import { findDeadLinks } from '../support/markdown.js';
-import { execute } from '../support/programs.js';
-import { quorate } from '../support/quorate.js';
+import { version } from '../../wizard/version.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { findDeadLinks } from '../support/markdown.ts';
+import { execute } from '../support/programs.ts';
+import { quorate } from '../support/quorate.ts';
 
 const read = (...path: readonly string[]): string => readFileSync(join(...path), 'utf8');
 const componentsIn = (file: string): string[] =>

@@ -7,13 +7,13 @@ import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
 import { publint } from 'publint';
 import { formatMessage } from 'publint/utils';
-import { temporaryFolder } from '../support/folders.js';
-import { appliedCluster } from '../support/local-cluster.js';
-import { freePort } from '../support/ports.js';
-import { execute, executeOnline } from '../support/programs.js';
-import { eventually } from '../support/wait.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { appliedCluster } from '../support/local-cluster.ts';
+import { freePort } from '../support/ports.ts';
+import { execute, executeOnline } from '../support/programs.ts';
+import { eventually } from '../support/wait.ts';
 
-const top = fileURLToPath(new URL('../../../', import.meta.url));
+const top = fileURLToPath(new URL('../../', import.meta.url));
 const maxInstalledKilobytes = 58_000;
 
 /** An empty folder in which the packed package was installed, as people install it. */

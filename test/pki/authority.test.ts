@@ -2,7 +2,7 @@ import { copyFile, mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs
 import { join } from 'node:path';
 import test from 'ava';
 import { authorityState, createAuthority, openAuthority, type PkiError } from '#pki';
-import { bench, freshFolder, now } from './setting.js';
+import { bench, freshFolder, now } from './setting.ts';
 
 const create = (folder: string) =>
   createAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256', days: 3650, now });

@@ -5,12 +5,12 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { type FindingCode, inspectCertificate } from '#pki';
-import { engines } from '../interop/single-member.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { declared } from './every-profile.js';
-import { askHealth, type Identity, listen, startServing } from './handshakes.js';
-import { type Bench, bench, later } from './setting.js';
+import { engines } from '../interop/single-member.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { declared } from './every-profile.ts';
+import { askHealth, type Identity, listen, startServing } from './handshakes.ts';
+import { type Bench, bench, later } from './setting.ts';
 
 const withTools = requires('etcd', 'etcdctl', 'openssl');
 

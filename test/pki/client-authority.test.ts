@@ -3,8 +3,8 @@ import { createPublicKey } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClientAuthority, createAuthority, generateKey, peerName } from '#pki';
-import { temporaryFolder } from '../support/folders.js';
-import { requires } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { requires } from '../support/required-tools.ts';
 
 const now = new Date();
 const subject = { commonName: 'demo CA', days: 3650, keyType: 'ecdsa-p256', now } as const;

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, lstatSync, symlinkSync, writeFileSync } from 'node:fs';
 import { ensureFolder, PkiError, readBundle, readClientFiles, replaceFile } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { authority, workshop } from './workshop.js';
+import { requires } from '../support/required-tools.ts';
+import { authority, workshop } from './workshop.ts';
 
 const openssl = requires('openssl');
 

@@ -2,11 +2,11 @@
 import { generateKeyPairSync, sign } from 'node:crypto';
 import test from 'ava';
 import { type FieldFinding, PkiError, parseCertificateRequest } from '#pki';
-import { contextTag, derTags } from '../../pki/x509/der.js';
-import { publicKeyDer } from '../../pki/x509/keys.js';
-import { fc } from '../support/fast-check.js';
-import { der, derBits, derOid, derSequence } from './der-write.js';
-import { bench, now } from './setting.js';
+import { contextTag, derTags } from '../../pki/x509/der.ts';
+import { publicKeyDer } from '../../pki/x509/keys.ts';
+import { fc } from '../support/fast-check.ts';
+import { der, derBits, derOid, derSequence } from './der-write.ts';
+import { bench, now } from './setting.ts';
 
 const { privateKey } = generateKeyPairSync('ed25519');
 const algorithm = derSequence(derOid('1.3.101.112'));

@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { classicalKeyTypes, createCertificateRequest, type KeyType } from '#pki';
-import { generateKey } from '../../pki/x509/keys.js';
-import { requires } from '../support/required-tools.js';
-import { byOpenssl, type ClassicalKeyType, certify, opensslKeys } from './requests.js';
-import { stepRequests } from './requests-of-step.js';
-import { ask, bench, freshFolder } from './setting.js';
+import { generateKey } from '../../pki/x509/keys.ts';
+import { requires } from '../support/required-tools.ts';
+import { byOpenssl, type ClassicalKeyType, certify, opensslKeys } from './requests.ts';
+import { stepRequests } from './requests-of-step.ts';
+import { ask, bench, freshFolder } from './setting.ts';
 
 const openssl = requires('openssl');
 const certtool = requires('certtool');

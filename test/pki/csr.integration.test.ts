@@ -3,12 +3,12 @@ import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:cry
 import { readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { createCertificateRequest, type FieldFinding, PkiError, parseCertificateRequest } from '#pki';
-import { parseCertificates } from '../../pki/x509/bundle.js';
-import { generateKey, keyFromPem, keyToPem } from '../../pki/x509/keys.js';
-import { fc } from '../support/fast-check.js';
-import { requires } from '../support/required-tools.js';
-import { byOpenssl, certify, opensslKeys } from './requests.js';
-import { ask, type Bench, bench, freshFolder, now } from './setting.js';
+import { parseCertificates } from '../../pki/x509/bundle.ts';
+import { generateKey, keyFromPem, keyToPem } from '../../pki/x509/keys.ts';
+import { fc } from '../support/fast-check.ts';
+import { requires } from '../support/required-tools.ts';
+import { byOpenssl, certify, opensslKeys } from './requests.ts';
+import { ask, type Bench, bench, freshFolder, now } from './setting.ts';
 
 const openssl = requires('openssl');
 

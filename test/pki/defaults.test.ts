@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import test from 'ava';
 import { createAuthority } from '#pki';
-import { temporaryFolder } from '../support/folders.js';
+import { temporaryFolder } from '../support/folders.ts';
 
 test('a CA and a certificate need no time, validity or key type', async (t) => {
   const authority = await createAuthority({ folder: join(temporaryFolder(t), 'ca'), commonName: 'demo CA' });

@@ -1,5 +1,5 @@
 // Writes DER (X.690), for inputs that no library would produce.
-import { derTags } from '../../pki/x509/der.js';
+import { derTags } from '../../pki/x509/der.ts';
 
 /** A value with these contents. */
 export function der(tag: number, ...contents: readonly Uint8Array[]): Buffer {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { DerError, derTags, readOid, readValue, readValues } from '../../pki/x509/der.js';
-import { fc } from '../support/fast-check.js';
-import { der, derOid } from './der-write.js';
+import { DerError, derTags, readOid, readValue, readValues } from '../../pki/x509/der.ts';
+import { fc } from '../support/fast-check.ts';
+import { der, derOid } from './der-write.ts';
 
 const octets = fc.uint8Array({ maxLength: 400 }).map((bytes) => Buffer.from(bytes));
 const tags = fc.constantFrom(derTags.octetString, derTags.sequence, derTags.utf8String, 0x80, 0xa3);

@@ -4,11 +4,11 @@ import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { type Issued, type KeyType, writeKeyPair } from '#pki';
-import { etcdctlFor, etcdctlWith, runEtcdctl } from '../support/etcdctl.js';
-import { freePort } from '../support/ports.js';
-import { requires } from '../support/required-tools.js';
-import { startServing } from './handshakes.js';
-import { type Bench, bench } from './setting.js';
+import { etcdctlFor, etcdctlWith, runEtcdctl } from '../support/etcdctl.ts';
+import { freePort } from '../support/ports.ts';
+import { requires } from '../support/required-tools.ts';
+import { startServing } from './handshakes.ts';
+import { type Bench, bench } from './setting.ts';
 
 const etcd = requires('etcd', 'etcdctl');
 

@@ -7,8 +7,8 @@ import {
   profileName,
   resolveProfile,
 } from '#pki';
-import { generateKey, keyToPem } from '../../pki/x509/keys.js';
-import type { Bench } from './setting.js';
+import { generateKey, keyToPem } from '../../pki/x509/keys.ts';
+import type { Bench } from './setting.ts';
 
 /** What a plan may declare, of both kinds that are not built in. */
 export const declared: readonly CustomProfile[] = [

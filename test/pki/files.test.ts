@@ -12,9 +12,9 @@ import {
   replaceFile,
   writeNewFile,
 } from '#pki';
-import { writeNewFiles } from '../../pki/files/write-files.js';
-import { mountNamespace, withMountNamespace } from '../support/mounts.js';
-import { ask, freshFolder, now } from './setting.js';
+import { writeNewFiles } from '../../pki/files/write-files.ts';
+import { mountNamespace, withMountNamespace } from '../support/mounts.ts';
+import { ask, freshFolder, now } from './setting.ts';
 
 // Serial: some of these change who this process is.
 
@@ -110,7 +110,7 @@ test.serial('temporary files of killed processes are removed, those of running p
   t.is(await removeStaleTempFiles(join(folder, 'missing')), 0);
 });
 
-const script = fileURLToPath(new URL('write-there.js', import.meta.url));
+const script = fileURLToPath(new URL('write-there.ts', import.meta.url));
 const mounts = withMountNamespace();
 
 /** Writes to a file system of its own, and compares the result and the files that are left. */

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
 import { classicalKeyTypes, type Issued } from '#pki';
-import { bench, later } from './setting.js';
+import { bench, later } from './setting.ts';
 
 interface Party {
   readonly issued: Issued;

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { get } from 'node:https';
 import { createServer, type SecureContextOptions } from 'node:tls';
 import type { ExecutionContext } from 'ava';
-import { startMember } from '../interop/single-member.js';
-import { freePort } from '../support/ports.js';
-import type { Bench } from './setting.js';
+import { startMember } from '../interop/single-member.ts';
+import { freePort } from '../support/ports.ts';
+import type { Bench } from './setting.ts';
 
 /** A certificate and its key, as `issue` returns them. */
 export interface Identity {

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { fc } from '../support/fast-check.js';
-import { bench } from './setting.js';
+import { fc } from '../support/fast-check.ts';
+import { bench } from './setting.ts';
 
 /** Octets as they come, and a certificate or a revocation list with some of them changed, cut off, or put into PEM. */
 export async function hostileOctets(t: ExecutionContext): Promise<fc.Arbitrary<Buffer>> {

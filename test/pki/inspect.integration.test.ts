@@ -3,11 +3,11 @@ import { X509Certificate } from 'node:crypto';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { type Finding, inspectAuthority, inspectCertificate, inspectCrl, readCertificates } from '#pki';
-import { fc } from '../support/fast-check.js';
-import { requires } from '../support/required-tools.js';
-import { hostileOctets } from './hostile-octets.js';
-import { bench, later, now as then } from './setting.js';
-import { authority, leaf, type Piece, type Wanted, type Workshop, workshop } from './workshop.js';
+import { fc } from '../support/fast-check.ts';
+import { requires } from '../support/required-tools.ts';
+import { hostileOctets } from './hostile-octets.ts';
+import { bench, later, now as then } from './setting.ts';
+import { authority, leaf, type Piece, type Wanted, type Workshop, workshop } from './workshop.ts';
 
 const openssl = requires('openssl');
 

@@ -13,8 +13,8 @@ import {
   readExistingKeyPair,
   writeKeyPair,
 } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { ask, freshFolder, later, now } from './setting.js';
+import { requires } from '../support/required-tools.ts';
+import { ask, freshFolder, later, now } from './setting.ts';
 
 const root = { commonName: 'Test root CA', days: 3650 };
 const request = {

@@ -14,8 +14,8 @@ import {
   writeKeyPair,
   writeNewCertificate,
 } from '#pki';
-import { asDeadProcess, failingAt, Killed, killedAt, onDisk } from './failing-disk.js';
-import { type Bench, bench, freshFolder, now } from './setting.js';
+import { asDeadProcess, failingAt, Killed, killedAt, onDisk } from './failing-disk.ts';
+import { type Bench, bench, freshFolder, now } from './setting.ts';
 
 const create = (folder: string) => () =>
   createAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256', days: 3650, now });

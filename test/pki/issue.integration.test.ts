@@ -1,10 +1,10 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import test from 'ava';
 import { classicalKeyTypes, type FieldFinding, type KeyType, type LeafRequest, type PkiError } from '#pki';
-import { newSerial } from '../../pki/ledger/serials.js';
-import { fc } from '../support/fast-check.js';
-import { requires } from '../support/required-tools.js';
-import { ask, bench, later, memberNames, now } from './setting.js';
+import { newSerial } from '../../pki/ledger/serials.ts';
+import { fc } from '../support/fast-check.ts';
+import { requires } from '../support/required-tools.ts';
+import { ask, bench, later, memberNames, now } from './setting.ts';
 
 const openssl = requires('openssl');
 const certtool = requires('certtool');

@@ -10,7 +10,7 @@ import {
   replaceKeyPair,
   writeKeyPair,
 } from '#pki';
-import { bench, freshFolder, later, memberNames, now } from './setting.js';
+import { bench, freshFolder, later, memberNames, now } from './setting.ts';
 
 const pathsIn = (folder: string) => ({ certificate: join(folder, 'm1', 'm1.crt'), key: join(folder, 'm1', 'm1.key') });
 const wanted = { profile: 'server', commonName: 'm1', names: memberNames } as const;

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
 import { certificateStates, Ledger, type LedgerEntry, type LedgerQuery, parseSerial, stateOf } from '#pki';
-import { fc } from '../support/fast-check.js';
-import { bench, later, now } from './setting.js';
+import { fc } from '../support/fast-check.ts';
+import { bench, later, now } from './setting.ts';
 
 const profiles = ['client', 'server', 'batch'];
 const subjects = ['app', 'app2', 'apple', 'APP', 'ä', ''];

@@ -2,12 +2,12 @@ import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
-import { refuseCompromisedKey } from '../../pki/ledger/compromised-keys.js';
-import { closeTables, openTables } from '../../pki/ledger/file.js';
-import { Ledger, ledgerFile } from '../../pki/ledger/ledger.js';
-import type { CrlOptions } from '../../pki/ledger/revocations.js';
-import { keyIdOf } from '../../pki/x509/keys.js';
-import { temporaryFolder } from '../support/folders.js';
+import { refuseCompromisedKey } from '../../pki/ledger/compromised-keys.ts';
+import { closeTables, openTables } from '../../pki/ledger/file.ts';
+import { Ledger, ledgerFile } from '../../pki/ledger/ledger.ts';
+import type { CrlOptions } from '../../pki/ledger/revocations.ts';
+import { keyIdOf } from '../../pki/x509/keys.ts';
+import { temporaryFolder } from '../support/folders.ts';
 
 const day = (number: number): Date => new Date(Date.UTC(2030, 0, number));
 /** Any certificate will do: the ledger only reads its key. */

@@ -15,10 +15,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { Ledger, type LedgerEntry, openAuthority, type PkiError } from '#pki';
-import { mountNamespace, withMountNamespace } from '../support/mounts.js';
-import { bench, freshFolder, now } from './setting.js';
+import { mountNamespace, withMountNamespace } from '../support/mounts.ts';
+import { bench, freshFolder, now } from './setting.ts';
 
-const script = fileURLToPath(new URL('issue-there.js', import.meta.url));
+const script = fileURLToPath(new URL('issue-there.ts', import.meta.url));
 const client = { profile: 'client', commonName: 'app', names: [], days: 1, keyType: 'ecdsa-p256', now } as const;
 const all = (ledger: Ledger): LedgerEntry[] => [...ledger.select({ now, order: 'issue' })];
 

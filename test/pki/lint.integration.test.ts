@@ -11,15 +11,15 @@ import {
   PkiError,
   revocationReasons,
 } from '#pki';
-import { derTags } from '../../pki/x509/der.js';
-import { fc } from '../support/fast-check.js';
-import { requires } from '../support/required-tools.js';
-import { der, derOid, derSequence } from './der-write.js';
-import { specimens } from './every-profile.js';
-import { hostileOctets } from './hostile-octets.js';
-import { extension, extensions, integer, name, plant, plantBehind, swap, time } from './planting.js';
-import { bench, later, now } from './setting.js';
-import { type Piece, type Wanted, type Workshop, workshop } from './workshop.js';
+import { derTags } from '../../pki/x509/der.ts';
+import { fc } from '../support/fast-check.ts';
+import { requires } from '../support/required-tools.ts';
+import { der, derOid, derSequence } from './der-write.ts';
+import { specimens } from './every-profile.ts';
+import { hostileOctets } from './hostile-octets.ts';
+import { extension, extensions, integer, name, plant, plantBehind, swap, time } from './planting.ts';
+import { bench, later, now } from './setting.ts';
+import { type Piece, type Wanted, type Workshop, workshop } from './workshop.ts';
 
 const openssl = requires('openssl');
 

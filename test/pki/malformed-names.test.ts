@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
-import { temporaryFolder } from '../support/folders.js';
-import { requires } from '../support/required-tools.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { requires } from '../support/required-tools.ts';
 
 requires('openssl').test('a certificate with malformed alternative names is unreadable on every Node.js', async (t) => {
   const folder = temporaryFolder(t);

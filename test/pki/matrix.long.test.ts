@@ -6,12 +6,12 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import test from 'ava';
 import { classicalKeyTypes } from '#pki';
-import { engines } from '../interop/single-member.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { type Specimen, specimens } from './every-profile.js';
-import { askHealth, listen, startServing } from './handshakes.js';
-import { ask, type Bench, bench } from './setting.js';
+import { engines } from '../interop/single-member.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { type Specimen, specimens } from './every-profile.ts';
+import { askHealth, listen, startServing } from './handshakes.ts';
+import { ask, type Bench, bench } from './setting.ts';
 
 const openssl = requires('openssl');
 const certtool = requires('certtool');

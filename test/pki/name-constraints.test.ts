@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { createAuthority, type PkiError, parseSubtree, type Subtree } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { ask, freshFolder } from './setting.js';
-import { leaf, workshop } from './workshop.js';
+import { requires } from '../support/required-tools.ts';
+import { ask, freshFolder } from './setting.ts';
+import { leaf, workshop } from './workshop.ts';
 
 const openssl = requires('openssl');
 const subtrees = (...texts: readonly string[]): Subtree[] => texts.flatMap((text) => parseSubtree(text) ?? []);

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { checkName, type NameKind } from '#pki';
-import { fc } from '../support/fast-check.js';
+import { fc } from '../support/fast-check.ts';
 
 const accepted = test.macro<[string, NameKind, string]>({
   title: (_, text, kind, value) => `${JSON.stringify(text)} is the ${kind} name ${JSON.stringify(value)}`,

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { authorityFiles, createAuthority, isNewerCrl, renewRevocationList } from '#pki';
-import { derTags, readChildren, readValue } from '../../pki/x509/der.js';
-import { derOid, derSequence } from './der-write.js';
-import { freshFolder, later, now } from './setting.js';
+import { derTags, readChildren, readValue } from '../../pki/x509/der.ts';
+import { derOid, derSequence } from './der-write.ts';
+import { freshFolder, later, now } from './setting.ts';
 
 /** A CA with four lists. The last has the highest number, but is older than the second. */
 async function authorityWithLists(t: ExecutionContext) {

@@ -9,8 +9,8 @@ import {
   type PkiError,
   passphraseProblems,
 } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { ask, freshFolder, now } from './setting.js';
+import { requires } from '../support/required-tools.ts';
+import { ask, freshFolder, now } from './setting.ts';
 
 const create = (folder: string, passphrase?: string) =>
   createAuthority({ folder, commonName: 'Test CA', keyType: 'ecdsa-p256', days: 3650, now, passphrase });

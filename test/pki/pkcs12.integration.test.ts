@@ -3,8 +3,8 @@ import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto'
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { createPkcs12, type KeyType, pkcs12PasswordProblem, readBundle } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { bench } from './setting.js';
+import { requires } from '../support/required-tools.ts';
+import { bench } from './setting.ts';
 
 const withTools = requires('openssl', 'keytool', 'certtool');
 const password = 'open "sesame" $1';

@@ -1,5 +1,5 @@
-import { derTags, readChildren, readValue } from '../../pki/x509/der.js';
-import { der, derOid, derSequence } from './der-write.js';
+import { derTags, readChildren, readValue } from '../../pki/x509/der.ts';
+import { der, derOid, derSequence } from './der-write.ts';
 
 // Faults that no tool makes, planted into what one has made. The signatures do not hold any more, which is no linter's
 // business.

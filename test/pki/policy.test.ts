@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import { leafProfiles, PkiError, profiles, resolveProfile } from '#pki';
-import { computeValidity, normalizeSubjectNames, requestFindings } from '../../pki/policy/policy.js';
-import { fc } from '../support/fast-check.js';
-import { declared } from './every-profile.js';
-import { bench, later, now } from './setting.js';
+import { computeValidity, normalizeSubjectNames, requestFindings } from '../../pki/policy/policy.ts';
+import { fc } from '../support/fast-check.ts';
+import { declared } from './every-profile.ts';
+import { bench, later, now } from './setting.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { parseCertificate } from '#pki';
-import { isCrlSignedBy } from '../../pki/verify/revocation.js';
-import { CompanyPki } from '../support/company-pki.js';
-import { temporaryFolder } from '../support/folders.js';
-import { requires } from '../support/required-tools.js';
+import { isCrlSignedBy } from '../../pki/verify/revocation.ts';
+import { CompanyPki } from '../support/company-pki.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { requires } from '../support/required-tools.ts';
 
 requires('openssl').test('a revocation list with an RSA-PSS signature counts for its CA, and for no other', (t) => {
   const pki = new CompanyPki(temporaryFolder(t));

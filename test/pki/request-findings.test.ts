@@ -11,10 +11,10 @@ import {
   fitToConstraints,
   requestFindings,
   requireValidAuthority,
-} from '../../pki/policy/policy.js';
-import { reservedMemberNames } from '../../pki/x509/profiles.js';
-import { temporaryFolder } from '../support/folders.js';
-import { later, now } from './setting.js';
+} from '../../pki/policy/policy.ts';
+import { reservedMemberNames } from '../../pki/x509/profiles.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { later, now } from './setting.ts';
 
 const ca = { notBefore: now, notAfter: later(100) };
 const usual: LeafRequest = { profile: 'client', commonName: 'ann', names: [], days: 30 };

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { type Certified, type classicalKeyTypes, parseCertificateRequest } from '#pki';
-import { type Bench, now } from './setting.js';
+import { type Bench, now } from './setting.ts';
 
 export type ClassicalKeyType = (typeof classicalKeyTypes)[number];
 

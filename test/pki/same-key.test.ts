@@ -1,11 +1,11 @@
 import { createPrivateKey } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { haveSameKey } from '../../pki/index.js';
-import { testAuthority } from '../support/certificates.js';
-import { temporaryFolder } from '../support/folders.js';
-import { opensslFiles } from '../support/hand-made-etcd.js';
-import { requires } from '../support/required-tools.js';
+import { haveSameKey } from '../../pki/index.ts';
+import { testAuthority } from '../support/certificates.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { opensslFiles } from '../support/hand-made-etcd.ts';
+import { requires } from '../support/required-tools.ts';
 
 requires('openssl').test('a key can still be loaded after keys of different types were compared', async (t) => {
   const folder = temporaryFolder(t);

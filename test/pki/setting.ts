@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type Authority, createAuthority, type Issued, type IssueRequest, type KeyType } from '#pki';
-import { defaultKeyType } from '../../pki/x509/keys.js';
-import { execute } from '../support/programs.js';
+import { defaultKeyType } from '../../pki/x509/keys.ts';
+import { execute } from '../support/programs.ts';
 
 export const now = new Date('2030-06-15T12:00:00Z');
 export const later = (days: number, from: Date = now): Date => new Date(from.getTime() + days * 86_400_000);

@@ -5,10 +5,10 @@ import { generateKeyPairSync, hash, X509Certificate } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import type { Revocation } from '../../pki/ledger/revocations.js';
-import type { CertificateTemplate } from '../../pki/signing/certificate.js';
-import { createCsr, signCertificate, signRevocationList } from '../../pki/signing/sign.js';
-import type { Issuer } from '../../pki/signing/signer.js';
+import type { Revocation } from '../../pki/ledger/revocations.ts';
+import type { CertificateTemplate } from '../../pki/signing/certificate.ts';
+import { createCsr, signCertificate, signRevocationList } from '../../pki/signing/sign.ts';
+import type { Issuer } from '../../pki/signing/signer.ts';
 import {
   generateKey,
   type KeyType,
@@ -16,10 +16,10 @@ import {
   mlDsaKeyTypes,
   publicKeyDer,
   supportsMlDsa,
-} from '../../pki/x509/keys.js';
-import type { Profile } from '../../pki/x509/profiles.js';
-import { temporaryFolder } from '../support/folders.js';
-import { requires } from '../support/required-tools.js';
+} from '../../pki/x509/keys.ts';
+import type { Profile } from '../../pki/x509/profiles.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { requires } from '../support/required-tools.ts';
 
 const withOpenssl = requires('openssl');
 

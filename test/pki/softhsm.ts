@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { requires } from '../support/required-tools.js';
+import { requires } from '../support/required-tools.ts';
 
 // SoftHSM 2: a token in files, from Debian.
 

@@ -11,9 +11,9 @@ import {
   type PkiError,
   readCertificates,
 } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { ask, freshFolder } from './setting.js';
-import { authority, ec, type Piece, type Wanted, workshop } from './workshop.js';
+import { requires } from '../support/required-tools.ts';
+import { ask, freshFolder } from './setting.ts';
+import { authority, ec, type Piece, type Wanted, workshop } from './workshop.ts';
 
 const openssl = requires('openssl');
 const reasonsOf = (error: PkiError | undefined): readonly string[] => (error?.details.reasons ?? []) as string[];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import type { PkiError } from '#pki';
 import { decodeText, readBytes, readText } from '#pki';
-import { temporaryFolder } from '../support/folders.js';
+import { temporaryFolder } from '../support/folders.ts';
 
 const words = 'prefix: /müller/\n名前 \ufffd\n';
 

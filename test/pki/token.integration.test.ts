@@ -14,11 +14,11 @@ import {
   readCertificates,
   tokenUriProblems,
 } from '#pki';
-import { type Handle, loadModule, pkcs11Constants } from '../../pki/token/cryptoki.js';
-import { unavailable } from '../support/required-tools.js';
-import { ask, freshFolder } from './setting.js';
-import { canSpeak, makeToken, modulePath, softhsm, type Token } from './softhsm.js';
-import { authority, workshop } from './workshop.js';
+import { type Handle, loadModule, pkcs11Constants } from '../../pki/token/cryptoki.ts';
+import { unavailable } from '../support/required-tools.ts';
+import { ask, freshFolder } from './setting.ts';
+import { canSpeak, makeToken, modulePath, softhsm, type Token } from './softhsm.ts';
+import { authority, workshop } from './workshop.ts';
 
 let made: Token | undefined;
 /** One for all of them: SoftHSM looks for tokens when it is loaded. */

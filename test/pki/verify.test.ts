@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { chmod, rm, writeFile } from 'node:fs/promises';
 import test from 'ava';
 import { type Finding, inspectKeyPair, readCertificate } from '#pki';
-import { requires } from '../support/required-tools.js';
-import { type Bench, bench, later, now } from './setting.js';
+import { requires } from '../support/required-tools.ts';
+import { type Bench, bench, later, now } from './setting.ts';
 
 const openssl = requires('openssl');
 

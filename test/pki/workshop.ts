@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { freshFolder } from './setting.js';
+import { freshFolder } from './setting.ts';
 
 /** A certificate that openssl made, at its paths. */
 export interface Piece {

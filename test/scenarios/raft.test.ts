@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { Story } from './story.js';
+import { Story } from './story.ts';
 
-const folder = new URL('../../../test/scenarios/raft/', import.meta.url);
+const folder = new URL('raft/', import.meta.url);
 const rewrites = process.env.QUORATE_UPDATE === '1';
 
 /** Comments and commands as they are, what was recorded under a command replaced by what comes of it now. */

@@ -1,8 +1,8 @@
-import { index, memberId } from '../../cluster/numbers.js';
-import { bytes } from '../cluster/raft/bytes.js';
-import { type Packet, SimulatedCluster } from '../cluster/raft/simulated-cluster.js';
-import type { SimulatedMember } from '../cluster/raft/simulated-member.js';
-import { logText, messageText, readyLines, statusLines } from './words.js';
+import { index, memberId } from '../../cluster/numbers.ts';
+import { bytes } from '../cluster/raft/bytes.ts';
+import { type Packet, SimulatedCluster } from '../cluster/raft/simulated-cluster.ts';
+import type { SimulatedMember } from '../cluster/raft/simulated-member.ts';
+import { logText, messageText, readyLines, statusLines } from './words.ts';
 
 /**
  * Plays a story: a command in, what comes of it out. After each command every member that is up does what it can

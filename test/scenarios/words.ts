@@ -1,4 +1,4 @@
-import type { Entry, Membership, Message, RaftStatus, Ready, SnapshotMetadata } from '../../cluster/raft/types.js';
+import type { Entry, Membership, Message, RaftStatus, Ready, SnapshotMetadata } from '../../cluster/raft/types.ts';
 
 // How the stories put raft's data into words. An entry is index/term and its content, a log's end index/term.
 

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { adminIn, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { adminIn, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 onServers.test('deploy revokes what the plan has narrowed, also after a restore; a renewal does not', async (t) => {
   const booted = withCommandHost(t, await bootServers(t, 1));

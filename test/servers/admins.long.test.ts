@@ -3,14 +3,14 @@
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { createAgeKey } from './pipeline.js';
-import { adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { createAgeKey } from './pipeline.ts';
+import { adminAt, adminIn, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, refused } from './site.ts';
 
 onServers.serial(
   "upkeep survives a colleague's changes, and a removed administrator reads no later backup",

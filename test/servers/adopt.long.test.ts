@@ -1,14 +1,14 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { findInPath } from '../../wizard/util/find-in-path.js';
-import { etcdctlFor, kitIn } from '../support/etcdctl.js';
-import { runDoctor } from '../support/final-checks/doctor.js';
-import { temporaryFolder } from '../support/folders.js';
-import { opensslFiles } from '../support/hand-made-etcd.js';
-import { type Admin, adminIn } from './quorate.js';
-import { bootServers, onServers, type Servers } from './servers.js';
-import { underLoad } from './under-load.js';
+import { findInPath } from '../../wizard/util/find-in-path.ts';
+import { etcdctlFor, kitIn } from '../support/etcdctl.ts';
+import { runDoctor } from '../support/final-checks/doctor.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { opensslFiles } from '../support/hand-made-etcd.ts';
+import { type Admin, adminIn } from './quorate.ts';
+import { bootServers, onServers, type Servers } from './servers.ts';
+import { underLoad } from './under-load.ts';
 
 interface SetUp extends Admin {
   etcdctl(...words: readonly string[]): Promise<string>;

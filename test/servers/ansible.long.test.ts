@@ -3,15 +3,15 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { releasedMain } from '../support/released.js';
-import { adminAt, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith, type Server } from './servers.js';
-import { clientOf, folderWithPlan, stateOf } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { releasedMain } from '../support/released.ts';
+import { adminAt, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith, type Server } from './servers.ts';
+import { clientOf, folderWithPlan, stateOf } from './site.ts';
 
 const engine = testEngine();
 const page = 'docs/how-to/automation.md';
@@ -63,7 +63,7 @@ withAnsible.serial(
   `the playbook reports changes truthfully, and copes with a host that is down: ${engine}`,
   async (t) => {
     endsBroken(t, "m1's host stays down");
-    const manual = await readFile(new URL(`../../../${page}`, import.meta.url), 'utf8');
+    const manual = await readFile(new URL(`../../${page}`, import.meta.url), 'utf8');
     const { network, admin, writeInstallers, play, setMaxTxnOps } = await bootSite(t, manual);
     const { servers } = network;
     const [h1, ...others] = servers;

@@ -1,18 +1,18 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
-import { Cluster } from '../edits/cluster.js';
-import { add, set } from '../edits/edit.js';
-import { checkOneCluster, clientUrl, oldKit, quotas, request, servedCertificate } from '../edits/observe.js';
-import { applyLive, checkConverged, startCluster } from '../edits/run.js';
-import { testEngine } from '../support/engines.js';
-import { until } from '../support/wait.js';
-import { onServersWith } from './servers.js';
+import { Cluster } from '../edits/cluster.ts';
+import { add, set } from '../edits/edit.ts';
+import { checkOneCluster, clientUrl, oldKit, quotas, request, servedCertificate } from '../edits/observe.ts';
+import { applyLive, checkConverged, startCluster } from '../edits/run.ts';
+import { testEngine } from '../support/engines.ts';
+import { until } from '../support/wait.ts';
+import { onServersWith } from './servers.ts';
 
 const engine = testEngine();
 
 const tools = onServersWith('etcdctl', 'curl', 'openssl', 'ss');
-const writer = fileURLToPath(new URL('../edits/writer-process.js', import.meta.url));
+const writer = fileURLToPath(new URL('../edits/writer-process.ts', import.meta.url));
 
 const readWritten = (cluster: Cluster): Promise<string[]> =>
   request(cluster, oldKit(cluster, 'app'), 'get --prefix /app/written/ --print-value-only');

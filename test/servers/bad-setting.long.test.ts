@@ -1,6 +1,6 @@
-import { checkBadSetting } from '../edits/pending/bad-setting.js';
-import { testEngine } from '../support/engines.js';
-import { onServersWith } from './servers.js';
+import { checkBadSetting } from '../edits/pending/bad-setting.ts';
+import { testEngine } from '../support/engines.ts';
+import { onServersWith } from './servers.ts';
 
 const { serial: test } = onServersWith('etcd', 'etcdctl');
 

@@ -9,13 +9,13 @@ import { createInterface } from 'node:readline';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { checkSecretsAtEnd } from '../support/final-checks/index.js';
-import { findExposedSecretsOnHost } from '../support/final-checks/secrets.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
+import { checkSecretsAtEnd } from '../support/final-checks/index.ts';
+import { findExposedSecretsOnHost } from '../support/final-checks/secrets.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
 
 export const bootTimeoutMs = 60_000;
-export const script = fileURLToPath(new URL('../../../test/servers/containers.sh', import.meta.url));
+export const script = fileURLToPath(new URL('containers.sh', import.meta.url));
 
 export interface Server {
   /** Also its host name: h1, h2, … */

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { runDoctor } from '../support/final-checks/doctor.js';
-import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { underLoad } from './under-load.js';
+import { testEngine } from '../support/engines.ts';
+import { runDoctor } from '../support/final-checks/doctor.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { underLoad } from './under-load.ts';
 
 // deploy-journey.long.test.ts has the included store.
 const engine = testEngine('etcd');

@@ -1,5 +1,5 @@
 // Runs the commands of `withCommandHost`, on the administrator's machine.
-import { runHere } from '../support/quorate.js';
+import { runHere } from '../support/quorate.ts';
 
 process.on(
   'message',

@@ -1,13 +1,13 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { CompanyPki } from '../support/company-pki.js';
-import { bothEngines } from '../support/engines.js';
-import { runEtcdctl } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { issueLeaf } from '../wizard/certificates/company-clients.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan } from './site.js';
+import { CompanyPki } from '../support/company-pki.ts';
+import { bothEngines } from '../support/engines.ts';
+import { runEtcdctl } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { issueLeaf } from '../wizard/certificates/company-clients.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(

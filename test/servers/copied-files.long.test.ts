@@ -1,9 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/wait.js';
-import { programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, stateOf, writeMemberFiles } from './site.js';
+import { until } from '../support/wait.ts';
+import { programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan, stateOf, writeMemberFiles } from './site.ts';
 
 onServers.test('on a host that Quorate has not installed, apply does its part and lists the rest', async (t) => {
   const network = await bootServers(t, 1);

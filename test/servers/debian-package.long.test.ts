@@ -1,9 +1,9 @@
 import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endsBroken } from '../support/final-checks/index.js';
-import { programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { copyInstaller, folderWithPlan, refused } from './site.js';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { copyInstaller, folderWithPlan, refused } from './site.ts';
 
 const purgeScript = '/var/lib/dpkg/info/etcd-server.postrm';
 const warning = /purging the host's package etcd-server would delete the member's data in \/var\/lib\/etcd/;

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { adminOf } from './quorate.js';
-import { bootServers, onServers, type Servers } from './servers.js';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { adminOf } from './quorate.ts';
+import { bootServers, onServers, type Servers } from './servers.ts';
 
 /** The serial of the certificate that a member shows. */
 async function servedSerial({ admin }: Pick<Servers<1>, 'admin'>, address: string): Promise<string> {

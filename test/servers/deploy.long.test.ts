@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { copyFile, mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { main } from '../support/quorate.js';
-import { sized } from '../support/size.js';
-import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { main } from '../support/quorate.ts';
+import { sized } from '../support/size.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const engine = testEngine();
 

@@ -1,6 +1,6 @@
 import type { ExecutionContext } from 'ava';
-import { until } from '../support/wait.js';
-import type { Server } from './servers.js';
+import { until } from '../support/wait.ts';
+import type { Server } from './servers.ts';
 
 /** `PATH INODE CHANGE-TIME` of each file and link that a member has in /etc. */
 const listFiles = async (host: Server): Promise<string[]> =>

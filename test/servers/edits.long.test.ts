@@ -1,8 +1,8 @@
-import type { Topic } from '../edits/row.js';
-import { testTopic } from '../edits/run.js';
-import { topics } from '../edits/table.js';
-import { engineOfRow } from '../support/engines.js';
-import { onServersWith } from './servers.js';
+import type { Topic } from '../edits/row.ts';
+import { testTopic } from '../edits/run.ts';
+import { topics } from '../edits/table.ts';
+import { engineOfRow } from '../support/engines.ts';
+import { onServersWith } from './servers.ts';
 
 const tools = onServersWith('etcdctl', 'curl', 'openssl', 'ss');
 

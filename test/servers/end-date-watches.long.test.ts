@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/wait.js';
-import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { underLoad } from './under-load.js';
+import { until } from '../support/wait.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { underLoad } from './under-load.ts';
 
 onServers.test('the hosts of etcd close the watches of an ended grant, one member at a time', async (t) => {
   const booted = await bootServers(t, 3);

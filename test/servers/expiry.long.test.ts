@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { allowDoctorErrors } from '../support/final-checks/index.js';
+import { allowDoctorErrors } from '../support/final-checks/index.ts';
 import {
   applyLongAgo,
   caCase,
@@ -12,11 +12,11 @@ import {
   type Site,
   servedCase,
   shortCa,
-} from '../wizard/certificates/expiry-cases.js';
-import { eventually, nodeAddress, onKubernetes, startKubelet, startNode } from './node.js';
-import { type AdminMachine, adminIn, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { addVolumes } from './volumes.js';
+} from '../wizard/certificates/expiry-cases.ts';
+import { eventually, nodeAddress, onKubernetes, startKubelet, startNode } from './node.ts';
+import { type AdminMachine, adminIn, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { addVolumes } from './volumes.ts';
 
 async function oldSite(t: ExecutionContext, network: AdminMachine, plan: string) {
   const { dir, quorate, runOk } = await adminIn(t, withCommandHost(t, network));

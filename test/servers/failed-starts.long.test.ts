@@ -3,16 +3,16 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { version } from '../../wizard/version.js';
-import { testEngine } from '../support/engines.js';
-import { execute } from '../support/programs.js';
-import { lastRelease, releasedMain } from '../support/released.js';
-import { until } from '../support/wait.js';
-import { eventually, nodeAddress, startKubelet } from './node.js';
-import { type Admin, adminAt, adminIn, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, onServersWith } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
+import { type EngineName, serviceName } from '../../wizard/plan/plan.ts';
+import { version } from '../../wizard/version.ts';
+import { testEngine } from '../support/engines.ts';
+import { execute } from '../support/programs.ts';
+import { lastRelease, releasedMain } from '../support/released.ts';
+import { until } from '../support/wait.ts';
+import { eventually, nodeAddress, startKubelet } from './node.ts';
+import { type Admin, adminAt, adminIn, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, onServersWith } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 

@@ -3,13 +3,13 @@
 import { appendFile, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { endsBroken } from '../support/final-checks/index.js';
-import { startForbiddenWriter } from '../support/first-answers.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, folderWithPlan, stateOf } from './site.js';
-import { fireTimers } from './timers.js';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { startForbiddenWriter } from '../support/first-answers.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { clientOf, folderWithPlan, stateOf } from './site.ts';
+import { fireTimers } from './timers.ts';
 
 const withEtcd = programOf('etcd');
 

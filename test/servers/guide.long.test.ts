@@ -1,9 +1,9 @@
 import type { ExecutionContext } from 'ava';
-import { guidePages, shellCommandsOf } from '../support/guide.js';
-import { answer, choose } from '../support/tmux.js';
-import { until } from '../support/wait.js';
-import { bootServers, newerSystem, newerSystemCommand, onServersWith, type Servers } from './servers.js';
-import { giveKey, installQuorate, openShell, type Shell, slowMs } from './workstation.js';
+import { guidePages, shellCommandsOf } from '../support/guide.ts';
+import { answer, choose } from '../support/tmux.ts';
+import { until } from '../support/wait.ts';
+import { bootServers, newerSystem, newerSystemCommand, onServersWith, type Servers } from './servers.ts';
+import { giveKey, installQuorate, openShell, type Shell, slowMs } from './workstation.ts';
 
 async function answerWizard(shell: Shell): Promise<void> {
   await choose(shell, 'Engine', 'included', slowMs);

@@ -2,10 +2,10 @@
 
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { eventually } from './node.js';
-import { adminOf, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { testEngine } from '../support/engines.ts';
+import { eventually } from './node.ts';
+import { adminOf, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const engine = testEngine();
 

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { testEngine } from '../support/engines.ts';
+import { programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 

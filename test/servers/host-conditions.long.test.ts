@@ -2,12 +2,12 @@
 
 import { copyFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { endsBroken } from '../support/final-checks/index.js';
-import { nameEtcd } from '../support/flawed-etcd.js';
-import { shared } from '../support/shared-fixture.js';
-import { adminIn, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, refused, stateOf } from './site.js';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { nameEtcd } from '../support/flawed-etcd.ts';
+import { shared } from '../support/shared-fixture.ts';
+import { adminIn, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan, refused, stateOf } from './site.ts';
 
 const writeUnit = (unit: string, lines: string): string =>
   `printf '[Service]\\nType=notify\\n${lines}\\n' >/etc/systemd/system/${unit}.service; systemctl daemon-reload`;

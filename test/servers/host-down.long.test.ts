@@ -1,14 +1,14 @@
 import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { bothEngines, testEngine } from '../support/engines.js';
-import { connectionFlags, kitIn } from '../support/etcdctl.js';
-import { startProgram } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, folderWithPlan, leavesSteps, refused, stateOf } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { bothEngines, testEngine } from '../support/engines.ts';
+import { connectionFlags, kitIn } from '../support/etcdctl.ts';
+import { startProgram } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { clientOf, folderWithPlan, leavesSteps, refused, stateOf } from './site.ts';
 
 // etcd reads the revocation list from a copy on each host.
 const engine = testEngine('etcd');

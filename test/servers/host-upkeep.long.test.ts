@@ -1,12 +1,12 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { engineText } from '../support/flawed-etcd.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { until } from '../support/wait.js';
-import { adminIn, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { engineText } from '../support/flawed-etcd.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
+import { adminIn, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 onServers.test('a failing upload and a full disk are reported, and cost no backup', async (t) => {
   const booted = await bootServers(t, 1);

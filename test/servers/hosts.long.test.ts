@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { temporaryFolder } from '../support/folders.js';
-import { adminAt, adminOf, programOf } from './quorate.js';
-import { bootServers, onServers, type Servers } from './servers.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { adminAt, adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers, type Servers } from './servers.ts';
 
 const engine = testEngine();
 

@@ -1,13 +1,13 @@
 import { appendFile, copyFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
-import { kitIn, runEtcdctl } from '../support/etcdctl.js';
-import { commandsUnder } from '../support/markdown.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { engineNames } from '../../wizard/plan/values.ts';
+import { kitIn, runEtcdctl } from '../support/etcdctl.ts';
+import { commandsUnder } from '../support/markdown.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, refused, stateOf } from './site.ts';
 
 /** Between them, the engines cover a named and a primary group, and both kinds of data folder. */
 const setups = {

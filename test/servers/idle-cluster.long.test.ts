@@ -2,12 +2,12 @@
 
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { roundsOnIdleCluster } from '../support/aged-cluster.js';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan } from './site.js';
+import { roundsOnIdleCluster } from '../support/aged-cluster.ts';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan } from './site.ts';
 
 const loseData = 'systemctl stop etcd; rm -r /var/lib/etcd/*';
 

@@ -1,9 +1,9 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { acceptEtcd } from '../support/flawed-etcd.js';
-import { adminIn, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { refused } from './site.js';
+import { acceptEtcd } from '../support/flawed-etcd.ts';
+import { adminIn, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { refused } from './site.ts';
 
 onServers.serial('init and its dry run refuse a host that can run etcd, but not its backups', async (t) => {
   const network = await bootServers(t, 1);

@@ -3,13 +3,13 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan } from './site.ts';
 
 const engine = testEngine();
 const unit = serviceName({ engine });

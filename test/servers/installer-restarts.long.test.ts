@@ -1,15 +1,15 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { eventually } from './node.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, folderWithPlan, stateOf } from './site.js';
+import { type EngineName, serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { eventually } from './node.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
+import { clientOf, folderWithPlan, stateOf } from './site.ts';
 
 const engine = testEngine();
 

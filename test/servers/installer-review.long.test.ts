@@ -1,15 +1,15 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { releasedMain } from '../support/released.js';
-import { until } from '../support/wait.js';
-import { installAsPredicted } from './dry-run.js';
-import { adminAt, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.js';
+import { type EngineName, serviceName } from '../../wizard/plan/plan.ts';
+import { engineNames } from '../../wizard/plan/values.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { releasedMain } from '../support/released.ts';
+import { until } from '../support/wait.ts';
+import { installAsPredicted } from './dry-run.ts';
+import { adminAt, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan, stateOf } from './site.ts';
 
 async function bootHost(t: ExecutionContext, engine: EngineName) {
   const network = withCommandHost(t, await bootServers(t, 1));

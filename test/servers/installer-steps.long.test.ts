@@ -1,12 +1,12 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { withoutEtcdVersion } from '../support/flawed-etcd.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { withoutEtcdVersion } from '../support/flawed-etcd.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, refused } from './site.ts';
 
 // The last steps apply only to etcd.
 const engine = testEngine('etcd');

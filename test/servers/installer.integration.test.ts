@@ -3,14 +3,14 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
-import { findUnguarded, guardedCommands } from '../commands/guarded.js';
-import type { Etcdctl } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { recordPlan } from '../support/record.js';
-import { installAsPredicted } from './dry-run.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, copyInstaller, copyOf, folderWithPlan } from './site.js';
+import { findUnguarded, guardedCommands } from '../commands/guarded.ts';
+import type { Etcdctl } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { recordPlan } from '../support/record.ts';
+import { installAsPredicted } from './dry-run.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { clientOf, copyInstaller, copyOf, folderWithPlan } from './site.ts';
 
 /** After the plan has replaced a user, `deploy --keep-access` neither deletes the old one nor adds the new one. */
 async function checkKeptAccess(t: ExecutionContext, admin: Admin, asRoot: Etcdctl): Promise<void> {

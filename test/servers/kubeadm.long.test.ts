@@ -4,14 +4,14 @@ import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { testEngine } from '../support/engines.js';
-import { findDoctorErrors } from '../support/final-checks/doctor.js';
-import { allowDoctorErrors } from '../support/final-checks/index.js';
-import { flawedEtcd, nameEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.js';
-import { type Admin, adminIn, adminOf } from './quorate.js';
-import { bootServers } from './servers.js';
+import { testEngine } from '../support/engines.ts';
+import { findDoctorErrors } from '../support/final-checks/doctor.ts';
+import { allowDoctorErrors } from '../support/final-checks/index.ts';
+import { flawedEtcd, nameEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.ts';
+import { type Admin, adminIn, adminOf } from './quorate.ts';
+import { bootServers } from './servers.ts';
 
 const engine = testEngine();
 

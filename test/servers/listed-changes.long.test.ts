@@ -5,15 +5,15 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { Change } from '../../wizard/operations/edits/change.js';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { main } from '../support/quorate.js';
-import { until } from '../support/wait.js';
-import { eventually } from './node.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { folderWithPlan, refused, writeMemberFiles } from './site.js';
+import type { Change } from '../../wizard/operations/edits/change.ts';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { main } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
+import { eventually } from './node.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { folderWithPlan, refused, writeMemberFiles } from './site.ts';
 
 interface Site {
   readonly network: Servers<3>;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
-import { load, RetryingClient } from '../support/retrying-client.js';
+import { load, RetryingClient } from '../support/retrying-client.ts';
 
-// node load.js KIT USER ENDPOINT…: a program for the admin's machine. Puts and reads back until its standard input
+// node load.ts KIT USER ENDPOINT…: a program for the admin's machine. Puts and reads back until its standard input
 // ends, then prints what became of it.
 
 const [kit = '', user = '', ...endpoints] = process.argv.slice(2);

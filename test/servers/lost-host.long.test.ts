@@ -1,13 +1,13 @@
 import { appendFile, copyFile, cp, readFile, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
+import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 

@@ -1,11 +1,11 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { acceptEtcd } from '../support/flawed-etcd.js';
-import { etcdPath } from '../support/required-tools.js';
-import { choose } from '../support/tmux.js';
-import { bootServers, onServersWith } from './servers.js';
-import { acceptHost } from './wizard-journey.js';
-import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
+import { acceptEtcd } from '../support/flawed-etcd.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { choose } from '../support/tmux.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { acceptHost } from './wizard-journey.ts';
+import { giveKey, installQuorate, openShell, slowMs } from './workstation.ts';
 
 onServersWith('tmux').test('NAME=HOST names the member, at the prompt over SSH and for localhost', async (t) => {
   const booted = await bootServers(t, 2);

@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { switchReleaseCommand, writeReleaseFile } from '../../wizard/members/packaging/archive.js';
-import { ownPlatform } from '../../wizard/members/packaging/own-platform.js';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { findInPath } from '../../wizard/util/find-in-path.js';
-import { version } from '../../wizard/version.js';
-import { testEngine } from '../support/engines.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { switchReleaseCommand, writeReleaseFile } from '../../wizard/members/packaging/archive.ts';
+import { ownPlatform } from '../../wizard/members/packaging/own-platform.ts';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { findInPath } from '../../wizard/util/find-in-path.ts';
+import { version } from '../../wizard/version.ts';
+import { testEngine } from '../support/engines.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
 
 const engine = testEngine();
 
@@ -69,7 +69,7 @@ const servingOn = (port: number): string =>
 const serving = servingOn(2379);
 
 const serialIn = (path: string): string => new X509Certificate(readFileSync(path)).serialNumber;
-const requests = fileURLToPath(new URL('requests.js', import.meta.url));
+const requests = fileURLToPath(new URL('requests.ts', import.meta.url));
 
 const unit = unitOf(engine);
 onServers.serial(

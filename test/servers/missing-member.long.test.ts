@@ -1,6 +1,6 @@
-import { checkMissingMembers } from '../edits/pending/missing-member.js';
-import { testEngine } from '../support/engines.js';
-import { onServersWith } from './servers.js';
+import { checkMissingMembers } from '../edits/pending/missing-member.ts';
+import { testEngine } from '../support/engines.ts';
+import { onServersWith } from './servers.ts';
 
 const { serial: test } = onServersWith('etcd', 'etcdctl');
 

@@ -2,12 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
-import { testEngine } from '../support/engines.js';
-import { acceptEtcd } from '../support/flawed-etcd.js';
-import { eventually } from '../support/wait.js';
-import { adminIn, programOf } from './quorate.js';
-import { bootServers, onServersWith } from './servers.js';
-import { clientOf } from './site.js';
+import { testEngine } from '../support/engines.ts';
+import { acceptEtcd } from '../support/flawed-etcd.ts';
+import { eventually } from '../support/wait.ts';
+import { adminIn, programOf } from './quorate.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { clientOf } from './site.ts';
 
 const engine = testEngine();
 

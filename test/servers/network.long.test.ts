@@ -1,8 +1,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { adminOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { adminOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 onServers.test('a deploy ends when a host gets unreachable, and names it; the next one goes on', async (t) => {
   const booted = await bootServers(t, 3);

@@ -4,14 +4,14 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { endsBroken } from '../support/final-checks/index.js';
-import { acceptEtcd } from '../support/flawed-etcd.js';
-import { execute } from '../support/programs.js';
-import { etcdPath } from '../support/required-tools.js';
-import { installAsPredicted } from './dry-run.js';
-import { adminIn, programOf } from './quorate.js';
-import { bootServers, newerSystem, newerSystemCommand, onServersWith } from './servers.js';
-import { copyInstaller } from './site.js';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { acceptEtcd } from '../support/flawed-etcd.ts';
+import { execute } from '../support/programs.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { installAsPredicted } from './dry-run.ts';
+import { adminIn, programOf } from './quorate.ts';
+import { bootServers, newerSystem, newerSystemCommand, onServersWith } from './servers.ts';
+import { copyInstaller } from './site.ts';
 
 const onNewerServers = onServersWith(newerSystemCommand);
 

@@ -1,14 +1,14 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { defaultNodeVersion } from '../../wizard/members/packaging/node-versions.js';
-import { engineText } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import '../support/restore-environment.js';
-import { oldNodeVersion, versionImitation, writeNodeMirror } from '../wizard/members/packaging/node-mirror.js';
-import { adminIn, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { copyInstaller, stateOf } from './site.js';
-import { serveOnNetwork } from './workstation.js';
+import { defaultNodeVersion } from '../../wizard/members/packaging/node-versions.ts';
+import { engineText } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import '../support/restore-environment.ts';
+import { oldNodeVersion, versionImitation, writeNodeMirror } from '../wizard/members/packaging/node-mirror.ts';
+import { adminIn, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { copyInstaller, stateOf } from './site.ts';
+import { serveOnNetwork } from './workstation.ts';
 
 interface Finding {
   readonly code: string;

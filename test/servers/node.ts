@@ -10,12 +10,12 @@ import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import pRetry from 'p-retry';
 import { quoteShellIfNeeded } from '#templates';
-import { checkSecretsAtEnd } from '../support/final-checks/index.js';
-import { findExposedSecretsOnHost } from '../support/final-checks/secrets.js';
-import { execute } from '../support/programs.js';
-import { onServersWith, type Servers } from './servers.js';
+import { checkSecretsAtEnd } from '../support/final-checks/index.ts';
+import { findExposedSecretsOnHost } from '../support/final-checks/secrets.ts';
+import { execute } from '../support/programs.ts';
+import { onServersWith, type Servers } from './servers.ts';
 
-const script = fileURLToPath(new URL('../../../test/servers/kubelet.sh', import.meta.url));
+const script = fileURLToPath(new URL('kubelet.sh', import.meta.url));
 
 export const nodeAddress = '10.78.0.1';
 

@@ -1,16 +1,16 @@
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
-import { testEngine } from '../support/engines.js';
-import { recordPlan } from '../support/record.js';
-import { readState, writeState } from '../support/state.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
-import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { engineNames } from '../../wizard/plan/values.ts';
+import { testEngine } from '../support/engines.ts';
+import { recordPlan } from '../support/record.ts';
+import { readState, writeState } from '../support/state.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith, type Server, type Servers } from './servers.ts';
+import { clientOf, copyInstaller, copyOf, folderWithPlan, refused, stateOf } from './site.ts';
 
 // The checks of each engine share one server, and follow each other.
 

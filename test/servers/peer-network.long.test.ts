@@ -1,12 +1,12 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { testEngine } from '../support/engines.js';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
-import { clientOf, folderWithPlan, refused, stateOf } from './site.js';
+import { testEngine } from '../support/engines.ts';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith, type Server, type Servers } from './servers.ts';
+import { clientOf, folderWithPlan, refused, stateOf } from './site.ts';
 
 const engine = testEngine();
 

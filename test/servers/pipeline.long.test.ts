@@ -5,15 +5,15 @@ import { symlink, writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { binaryOf, withVersions } from '../support/etcd-releases.js';
-import { temporaryFolder } from '../support/folders.js';
-import '../support/restore-environment.js';
-import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.js';
-import { createAgeKey, createRepository, revokeAndCommit } from './pipeline.js';
-import { withCommandHost } from './quorate.js';
-import { bootServers, onServersWith, type Servers } from './servers.js';
-import { clientOf, stateOf } from './site.js';
-import { serveOnNetwork } from './workstation.js';
+import { binaryOf, withVersions } from '../support/etcd-releases.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import '../support/restore-environment.ts';
+import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.ts';
+import { createAgeKey, createRepository, revokeAndCommit } from './pipeline.ts';
+import { withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith, type Servers } from './servers.ts';
+import { clientOf, stateOf } from './site.ts';
+import { serveOnNetwork } from './workstation.ts';
 
 /** Serves etcd 3.5 and 3.6 like their download server, and returns their versions. */
 async function serveEtcd(t: ExecutionContext, network: Servers<3>): Promise<string[]> {

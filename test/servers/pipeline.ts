@@ -5,11 +5,11 @@ import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { commandsUnder } from '../support/markdown.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { type AdminMachine, adminAt } from './quorate.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { commandsUnder } from '../support/markdown.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { type AdminMachine, adminAt } from './quorate.ts';
 
 const [reviewJob = '', applyJob = '', besideJob = ''] = commandsUnder(
   readFileSync('docs/how-to/automation.md', 'utf8'),

@@ -1,11 +1,11 @@
 // Units that were copied without an installer protect the data and the permissions too.
 
 import { join } from 'node:path';
-import { execute } from '../support/programs.js';
-import { until } from '../support/wait.js';
-import { type Admin, programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan } from './site.js';
+import { execute } from '../support/programs.ts';
+import { until } from '../support/wait.ts';
+import { type Admin, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan } from './site.ts';
 
 async function copyFiles({ dir }: Admin, host: Server): Promise<void> {
   await execute('cp', ['-a', join(dir, 'members/m1/etc'), host.disk]);

@@ -1,16 +1,16 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hostScript, quoteShell } from '#templates';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { commandsUnder } from '../support/markdown.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { until } from '../support/wait.js';
-import { nodeAddress, startKubelets } from './node.js';
-import { adminIn } from './quorate.js';
-import { bootServers, onServersWith } from './servers.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { commandsUnder } from '../support/markdown.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
+import { nodeAddress, startKubelets } from './node.ts';
+import { adminIn } from './quorate.ts';
+import { bootServers, onServersWith } from './servers.ts';
 
 // The README's static pods use etcd's image.
 const engine = testEngine('etcd');

@@ -1,9 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { etcdctlFor } from '../support/etcdctl.js';
-import { startKubelets } from './node.js';
-import { adminIn, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith } from './servers.js';
+import { etcdctlFor } from '../support/etcdctl.ts';
+import { startKubelets } from './node.ts';
+import { adminIn, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith } from './servers.ts';
 
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5', 'etcdctl');
 

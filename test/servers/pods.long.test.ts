@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { execute } from '../support/programs.js';
-import { releasedMain } from '../support/released.js';
-import { nodeAddress as address, startKubelet } from './node.js';
-import { adminAt, adminIn } from './quorate.js';
-import { bootServers, onServersWith } from './servers.js';
-import { refused } from './site.js';
+import { execute } from '../support/programs.ts';
+import { releasedMain } from '../support/released.ts';
+import { nodeAddress as address, startKubelet } from './node.ts';
+import { adminAt, adminIn } from './quorate.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { refused } from './site.ts';
 
 /** Debian 12's etcd is 3.4, without the /readyz that the kubelet asks for. */
 const onKubelet = onServersWith('kubelet', 'containerd', 'ctr', 'runc', 'etcd-3.5');

@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { until } from '../support/wait.js';
-import { adminIn, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { until } from '../support/wait.ts';
+import { adminIn, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
   const booted = withCommandHost(t, await bootServers(t, 1));

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { engineText } from '../support/flawed-etcd.js';
-import { until } from '../support/wait.js';
-import { adminIn, adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { testEngine } from '../support/engines.ts';
+import { engineText } from '../support/flawed-etcd.ts';
+import { until } from '../support/wait.ts';
+import { adminIn, adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const engine = testEngine();
 

@@ -1,12 +1,12 @@
 // Commands refuse before they stop or remove a member whose host could not start it again.
 
 import type { ExecutionContext } from 'ava';
-import { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { checkOneCluster, processIds } from '../edits/observe.js';
-import { applyLive, startCluster } from '../edits/run.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { onServersWith } from './servers.js';
+import { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { checkOneCluster, processIds } from '../edits/observe.ts';
+import { applyLive, startCluster } from '../edits/run.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { onServersWith } from './servers.ts';
 
 const { serial: test } = onServersWith('etcd', 'etcdctl');
 

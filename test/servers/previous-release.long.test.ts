@@ -3,18 +3,18 @@
 import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { version } from '../../wizard/version.js';
-import { showsRefusal } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { main } from '../support/quorate.js';
-import { lastRelease, releasedMain } from '../support/released.js';
-import { etcdPath } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { writeNodeMirror } from '../wizard/members/packaging/node-mirror.js';
-import { createAgeKey } from './pipeline.js';
-import { adminAt, adminOf } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { underLoad } from './under-load.js';
+import { version } from '../../wizard/version.ts';
+import { showsRefusal } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { main } from '../support/quorate.ts';
+import { lastRelease, releasedMain } from '../support/released.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { writeNodeMirror } from '../wizard/members/packaging/node-mirror.ts';
+import { createAgeKey } from './pipeline.ts';
+import { adminAt, adminOf } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { underLoad } from './under-load.ts';
 
 function expectRefusal(error: Error): string {
   if (!showsRefusal(error.message)) throw error;

@@ -3,11 +3,11 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
-import { main } from '../support/quorate.js';
-import { answer, openPane } from '../support/tmux.js';
-import { adminIn } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan } from './site.js';
+import { main } from '../support/quorate.ts';
+import { answer, openPane } from '../support/tmux.ts';
+import { adminIn } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan } from './site.ts';
 
 /** Several frames of the spinner. */
 const redrawMs = 400;

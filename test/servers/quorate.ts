@@ -5,15 +5,15 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import type { RunCommand } from '../support/final-checks/doctor.js';
-import { checkCluster } from '../support/final-checks/index.js';
-import { engineText, flawedEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { etcdPath } from '../support/required-tools.js';
-import type { Servers } from './servers.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import type { RunCommand } from '../support/final-checks/doctor.ts';
+import { checkCluster } from '../support/final-checks/index.ts';
+import { engineText, flawedEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import type { Servers } from './servers.ts';
 
 interface Output {
   readonly code: number;
@@ -45,7 +45,7 @@ export function withCommandHost<Network extends AdminMachine>(
   t: ExecutionContext,
   network: Network,
 ): Network & Required<AdminMachine> {
-  const script = fileURLToPath(new URL('command-host.js', import.meta.url));
+  const script = fileURLToPath(new URL('command-host.ts', import.meta.url));
   const host = spawn(...network.admin(process.execPath, script), { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
   const replies = new EventEmitter();
   const exited = new AbortController();

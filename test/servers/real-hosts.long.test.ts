@@ -1,7 +1,7 @@
-import { testEngine } from '../support/engines.js';
-import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers, onServersWith, type Server } from './servers.js';
-import { leavesSteps, refused } from './site.js';
+import { testEngine } from '../support/engines.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers, onServersWith, type Server } from './servers.ts';
+import { leavesSteps, refused } from './site.ts';
 
 const engine = testEngine();
 

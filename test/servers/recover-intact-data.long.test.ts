@@ -2,11 +2,11 @@
 
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { eventually } from './node.js';
-import { adminOf, programOf } from './quorate.js';
-import { fromRunbook } from './runbook.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { testEngine } from '../support/engines.ts';
+import { eventually } from './node.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { fromRunbook } from './runbook.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
 
 const engine = testEngine();
 

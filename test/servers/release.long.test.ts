@@ -1,13 +1,13 @@
 import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { temporaryFolder } from '../support/folders.js';
-import { releasedMain } from '../support/released.js';
-import { etcdPath } from '../support/required-tools.js';
-import { adminAt, programOf } from './quorate.js';
-import { bootServers, onServers, type Server } from './servers.js';
-import { clientOf, copyInstaller, folderWithPlan, refused } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { releasedMain } from '../support/released.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { adminAt, programOf } from './quorate.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
+import { clientOf, copyInstaller, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { connect, type EtcdClient } from '#cluster';
 
-// node requests.js HOST PORT KIT SERIAL: a program for the admin's machine. Writes through one member until it presents
+// node requests.ts HOST PORT KIT SERIAL: a program for the admin's machine. Writes through one member until it presents
 // the certificate with this serial, over one connection that stays and over new ones. Prints how many writes there
 // were, and the errors.
 

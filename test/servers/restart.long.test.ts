@@ -1,11 +1,11 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { bothEngines } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, writeMemberFiles } from './site.js';
+import { bothEngines } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, writeMemberFiles } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: restart keeps the quorum over SSH, and applies no edit`, async (t) => {

@@ -1,9 +1,9 @@
-import { serviceName } from '../../wizard/plan/plan.js';
-import { bothEngines } from '../support/engines.js';
-import { restoreAfterAccessHasEnded } from '../wizard/operations/restore/ended-access.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { folderWithPlan } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { bothEngines } from '../support/engines.ts';
+import { restoreAfterAccessHasEnded } from '../wizard/operations/restore/ended-access.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: a restore on hosts revives no access, and no watch misses a write`, async (t) => {

@@ -1,10 +1,10 @@
 import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { showsRefusal } from '../support/etcdctl.js';
-import { codeBlocks } from '../support/markdown.js';
-import { choose } from '../support/tmux.js';
-import { bootServers, onServersWith, type Server } from './servers.js';
-import { giveKey, installQuorate, openShell, slowMs } from './workstation.js';
+import { showsRefusal } from '../support/etcdctl.ts';
+import { codeBlocks } from '../support/markdown.ts';
+import { choose } from '../support/tmux.ts';
+import { bootServers, onServersWith, type Server } from './servers.ts';
+import { giveKey, installQuorate, openShell, slowMs } from './workstation.ts';
 
 onServersWith('tmux').test('after the installation of the guide, one confirmation retires a host', async (t) => {
   const booted = await bootServers(t, 4);

@@ -1,12 +1,12 @@
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { isAllowed } from '../support/etcdctl.js';
-import { temporaryFolder } from '../support/folders.js';
-import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.js';
-import { until } from '../support/wait.js';
-import { adminOf, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { testEngine } from '../support/engines.ts';
+import { isAllowed } from '../support/etcdctl.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.ts';
+import { until } from '../support/wait.ts';
+import { adminOf, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const engine = testEngine();
 

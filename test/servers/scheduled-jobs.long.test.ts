@@ -4,10 +4,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import which from 'which';
 import { quoteShell } from '#templates';
-import { execute } from '../support/programs.js';
-import { adminIn, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith, type Server, type Servers } from './servers.js';
-import { installQuorate } from './workstation.js';
+import { execute } from '../support/programs.ts';
+import { adminIn, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith, type Server, type Servers } from './servers.ts';
+import { installQuorate } from './workstation.ts';
 
 const withSchedulers = onServersWith('crontab', 'pkcheck');
 

@@ -1,5 +1,5 @@
-import { execute } from '../support/programs.js';
-import { bootServers, onServers } from './servers.js';
+import { execute } from '../support/programs.ts';
+import { bootServers, onServers } from './servers.ts';
 
 onServers.test('test servers reach each other, and keep their disk over a power cut and a reboot', async (t) => {
   const {

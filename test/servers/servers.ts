@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Requirement, requires, unavailable } from '../support/required-tools.js';
-import { bootTimeoutMs, script } from './boot.js';
+import { type Requirement, requires, unavailable } from '../support/required-tools.ts';
+import { bootTimeoutMs, script } from './boot.ts';
 
 // Servers for tests: containers on this machine that boot systemd and sshd in about two seconds, each with an address
 // of its own.
@@ -21,7 +21,7 @@ import { bootTimeoutMs, script } from './boot.js';
 // know the names h1, h2, … and, for IPv6 only, h1-ipv6, … `ssh admin@h1` signs in a user who may use sudo. Disks are in
 // memory. Everything is gone after the test, also when its process was killed.
 
-export { bootServers, type Server, type Servers } from './boot.js';
+export { bootServers, type Server, type Servers } from './boot.ts';
 
 /** What tests with servers need. `.ci/run` installs it. */
 const programs = requires('systemd-nspawn', 'sshd', 'sudo', 'ip', 'unshare', 'etcd');

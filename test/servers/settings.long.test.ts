@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { testEngine } from '../support/engines.js';
-import { type Admin, programOf } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { clientOf, folderWithPlan, refused, writeMemberFiles } from './site.js';
-import { underLoad } from './under-load.js';
+import { testEngine } from '../support/engines.ts';
+import { type Admin, programOf } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { clientOf, folderWithPlan, refused, writeMemberFiles } from './site.ts';
+import { underLoad } from './under-load.ts';
 
 const engine = testEngine();
 

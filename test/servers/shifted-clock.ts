@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fakeTime } from '../support/fake-time.js';
-import type { Server } from './servers.js';
+import { fakeTime } from '../support/fake-time.ts';
+import type { Server } from './servers.ts';
 
 const daySeconds = 86_400;
 

@@ -1,14 +1,14 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { defaultEtcdVersion } from '../../wizard/members/engine/etcd-versions.js';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { kitIn, runEtcdctl } from '../support/etcdctl.js';
-import { engineText, flawedEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { type Admin, adminAt, adminIn } from './quorate.js';
-import type { Server, Servers } from './servers.js';
+import { defaultEtcdVersion } from '../../wizard/members/engine/etcd-versions.ts';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { kitIn, runEtcdctl } from '../support/etcdctl.ts';
+import { engineText, flawedEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { type Admin, adminAt, adminIn } from './quorate.ts';
+import type { Server, Servers } from './servers.ts';
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'> & { readonly servers: readonly Server[] };
 

@@ -1,12 +1,12 @@
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findInPath } from '../../wizard/util/find-in-path.js';
-import { testEngine } from '../support/engines.js';
-import { temporaryFolder } from '../support/folders.js';
-import { eventually, nodeAddress, onKubernetes, startNode } from './node.js';
-import { adminIn } from './quorate.js';
-import { bootServers } from './servers.js';
-import { addVolumes } from './volumes.js';
+import { findInPath } from '../../wizard/util/find-in-path.ts';
+import { testEngine } from '../support/engines.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { eventually, nodeAddress, onKubernetes, startNode } from './node.ts';
+import { adminIn } from './quorate.ts';
+import { bootServers } from './servers.ts';
+import { addVolumes } from './volumes.ts';
 
 const engine = testEngine();
 
@@ -31,7 +31,7 @@ access:
 
 /** The script in the manual, with the image that the node has. */
 async function restoreScript(dir: string): Promise<string> {
-  const manual = await readFile(new URL('../../../docs/how-to/statefulset.md', import.meta.url), 'utf8');
+  const manual = await readFile(new URL('../../docs/how-to/statefulset.md', import.meta.url), 'utf8');
   const [, script = ''] = /```sh\n(kubectl -n store scale [^`]*)```/.exec(manual) ?? [];
   return script
     .replaceAll('quorate/', `${dir}/`)

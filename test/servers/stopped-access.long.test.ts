@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { bothEngines } from '../support/engines.js';
-import { etcdctlFor, kitIn } from '../support/etcdctl.js';
-import { recoverFromLaggingSurvivor } from '../wizard/operations/recovery/survivor.js';
-import { undoLine } from '../wizard/operations/restore/undo.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
-import { folderWithPlan } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { bothEngines } from '../support/engines.ts';
+import { etcdctlFor, kitIn } from '../support/etcdctl.ts';
+import { recoverFromLaggingSurvivor } from '../wizard/operations/recovery/survivor.ts';
+import { undoLine } from '../wizard/operations/restore/undo.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
+import { folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: neither a survivor nor a restore of stopped hosts revives access`, async (t) => {

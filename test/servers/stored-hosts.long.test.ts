@@ -1,11 +1,11 @@
 // Hosts that earlier releases have deployed: test/stored/README.md.
 
 import { join } from 'node:path';
-import { archiveOf } from '../stored/site.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { adminAt, withCommandHost } from './quorate.js';
-import { bootServers, onServers } from './servers.js';
+import { archiveOf } from '../stored/site.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { adminAt, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 for (const release of ['0.1.0', '0.2.0', '0.5.0', '0.8.0'])
   onServers.serial(`a host of ${release} is upgraded, and keeps its data`, async (t) => {

@@ -1,8 +1,8 @@
 // Clusters in the styles of common guides. Each has ca.crt, server.crt, server.key, and a CRL as revoked.pem
 // and revoked.crl (DER) in /etc/etcd.
 
-import type { Minor } from '../support/etcd-releases.js';
-import type { Server } from './servers.js';
+import type { Minor } from '../support/etcd-releases.ts';
+import type { Server } from './servers.ts';
 
 export interface TakeoverCase {
   readonly title: string;

@@ -1,5 +1,5 @@
-import { until } from '../support/wait.js';
-import type { Server } from './boot.js';
+import { until } from '../support/wait.ts';
+import type { Server } from './boot.ts';
 
 /**
  * Makes each active timer of Quorate elapse now, and waits for its service.

@@ -1,11 +1,11 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { releaseInstallPath, writeReleaseFile } from '../../wizard/members/packaging/archive.js';
-import { ownPlatform } from '../../wizard/members/packaging/own-platform.js';
-import { version } from '../../wizard/version.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
+import { releaseInstallPath, writeReleaseFile } from '../../wizard/members/packaging/archive.ts';
+import { ownPlatform } from '../../wizard/members/packaging/own-platform.ts';
+import { version } from '../../wizard/version.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
 
 export const newerVersion = '99.0.0';
 

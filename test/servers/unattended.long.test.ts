@@ -3,16 +3,16 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { showsRefusal } from '../support/etcdctl.js';
-import { acceptEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { eventually } from '../support/wait.js';
-import { bootServers, onServersWith } from './servers.js';
-import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-clock.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { showsRefusal } from '../support/etcdctl.ts';
+import { acceptEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { eventually } from '../support/wait.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { fakeTimeVariables, shiftGoProgram, shiftServerClock } from './shifted-clock.ts';
 
 const engine = testEngine();
 

@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import type { LoadResult } from '../support/retrying-client.js';
-import type { Servers } from './servers.js';
+import type { LoadResult } from '../support/retrying-client.ts';
+import type { Servers } from './servers.ts';
 
-const loadProgram = fileURLToPath(new URL('load.js', import.meta.url));
+const loadProgram = fileURLToPath(new URL('load.ts', import.meta.url));
 
 const logCommand = (since: number): string =>
   `journalctl --since=@${Math.floor(since / 1000)} --no-pager -q -o short-precise -u 'quorate*' -u 'etcd*'`;

@@ -1,14 +1,14 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type EngineName, serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { endsBroken } from '../support/final-checks/index.js';
-import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.js';
-import { until } from '../support/wait.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServers, type Server, type Servers } from './servers.js';
-import { clientOf, folderWithPlan } from './site.js';
+import { type EngineName, serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { endsBroken } from '../support/final-checks/index.ts';
+import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.ts';
+import { until } from '../support/wait.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { clientOf, folderWithPlan } from './site.ts';
 
 const engine = testEngine();
 

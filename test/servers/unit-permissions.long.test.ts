@@ -1,8 +1,8 @@
 import { copyFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { etcdPath } from '../support/required-tools.js';
-import { bootServers, onServers } from './servers.js';
-import { installQuorate } from './workstation.js';
+import { etcdPath } from '../support/required-tools.ts';
+import { bootServers, onServers } from './servers.ts';
+import { installQuorate } from './workstation.ts';
 
 onServers.test("etcd starts once doctor's hints about its user's permissions are followed", async (t) => {
   const booted = await bootServers(t, 1);

@@ -1,11 +1,11 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of systemd
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { SourceFiles } from '../../wizard/doctor/settings/sources/files.js';
-import { findLaunchesInFile } from '../../wizard/doctor/settings/sources/read.js';
-import { temporaryFolder } from '../support/folders.js';
-import { writeFiles } from '../wizard/doctor/settings/examine.js';
-import { bootServers, onServers } from './servers.js';
+import { SourceFiles } from '../../wizard/doctor/settings/sources/files.ts';
+import { findLaunchesInFile } from '../../wizard/doctor/settings/sources/read.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { writeFiles } from '../wizard/doctor/settings/examine.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const files = {
   'etc/systemd/system/store.service': `[Service]

@@ -1,10 +1,10 @@
 // Without a quorum, a rollout restarts all members together. It must not do so if it merely can't see the quorum.
 
-import { serviceName } from '../../wizard/plan/plan.js';
-import { testEngine } from '../support/engines.js';
-import { programOf, withCommandHost } from './quorate.js';
-import { bootServers, onServersWith } from './servers.js';
-import { clientOf, folderWithPlan, refused } from './site.js';
+import { serviceName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
+import { programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 const unit = serviceName({ engine });

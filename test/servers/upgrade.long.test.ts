@@ -1,14 +1,14 @@
 import { join } from 'node:path';
-import { findInPath } from '../../wizard/util/find-in-path.js';
-import { version } from '../../wizard/version.js';
-import { binaryOf, withVersions } from '../support/etcd-releases.js';
-import { allowDoctorErrors } from '../support/final-checks/index.js';
-import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.js';
-import { execute } from '../support/programs.js';
-import { adminOf } from './quorate.js';
-import { bootServers, onServers, onServersWith, type Server } from './servers.js';
-import { newerVersion, twoVersions } from './two-versions.js';
-import { underLoad } from './under-load.js';
+import { findInPath } from '../../wizard/util/find-in-path.ts';
+import { version } from '../../wizard/version.ts';
+import { binaryOf, withVersions } from '../support/etcd-releases.ts';
+import { allowDoctorErrors } from '../support/final-checks/index.ts';
+import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.ts';
+import { execute } from '../support/programs.ts';
+import { adminOf } from './quorate.ts';
+import { bootServers, onServers, onServersWith, type Server } from './servers.ts';
+import { newerVersion, twoVersions } from './two-versions.ts';
+import { underLoad } from './under-load.ts';
 
 interface Restart {
   /** The member's name. */

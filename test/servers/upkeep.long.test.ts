@@ -1,12 +1,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { writeState } from '../support/state.js';
-import { eventually } from '../support/wait.js';
-import { bootServers, onServers, type Server } from './servers.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { writeState } from '../support/state.ts';
+import { eventually } from '../support/wait.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
 
 onServers.test('renewed certificates reach hosts or are reported, and a timer saves backups', async (t) => {
   const { servers, sshConfig, admin } = await bootServers(t, 1);

@@ -1,4 +1,4 @@
-import type { KubernetesNode } from './node.js';
+import type { KubernetesNode } from './node.ts';
 
 /** There is no provisioner. */
 export async function addVolumes({ run, shell }: KubernetesNode, count: number): Promise<void> {

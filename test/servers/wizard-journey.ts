@@ -1,11 +1,11 @@
 import type { ExecutionContext } from 'ava';
-import { defaultEtcdVersion } from '../../wizard/members/engine/etcd-versions.js';
-import type { EngineName } from '../../wizard/plan/plan.js';
-import { confirmFlawedEtcd } from '../support/flawed-etcd.js';
-import { temporaryFolder } from '../support/folders.js';
-import { choose } from '../support/tmux.js';
-import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.js';
-import { bootServers } from './servers.js';
+import { defaultEtcdVersion } from '../../wizard/members/engine/etcd-versions.ts';
+import type { EngineName } from '../../wizard/plan/plan.ts';
+import { confirmFlawedEtcd } from '../support/flawed-etcd.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { choose } from '../support/tmux.ts';
+import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.ts';
+import { bootServers } from './servers.ts';
 import {
   giveKey,
   installQuorate,
@@ -14,7 +14,7 @@ import {
   type Shell,
   serveOnNetwork,
   slowMs,
-} from './workstation.js';
+} from './workstation.ts';
 
 /** Answers ssh's question for the key's passphrase, which a command asks once. */
 export async function typePassphrase(shell: Shell): Promise<void> {

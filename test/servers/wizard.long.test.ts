@@ -1,14 +1,14 @@
 import { copyFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { acceptEtcd, confirmFlawedEtcd, flawedEtcd } from '../support/flawed-etcd.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { etcdPath } from '../support/required-tools.js';
-import { choose, chooseToChange, reply } from '../support/tmux.js';
-import { bootServers, onServersWith } from './servers.js';
-import { assertNoProblems } from './site.js';
-import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.js';
-import { giveKey, installQuorate, keyPassphrase, openShell, serveOnNetwork, slowMs } from './workstation.js';
+import { acceptEtcd, confirmFlawedEtcd, flawedEtcd } from '../support/flawed-etcd.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { etcdPath } from '../support/required-tools.ts';
+import { choose, chooseToChange, reply } from '../support/tmux.ts';
+import { bootServers, onServersWith } from './servers.ts';
+import { assertNoProblems } from './site.ts';
+import { acceptHost, typePassphrase, wizardJourney } from './wizard-journey.ts';
+import { giveKey, installQuorate, keyPassphrase, openShell, serveOnNetwork, slowMs } from './workstation.ts';
 
 const atTerminal = onServersWith('tmux', 'python3');
 

@@ -6,10 +6,10 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { answer, openPane, type Pane } from '../support/tmux.js';
-import type { Server, Servers } from './servers.js';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { answer, openPane, type Pane } from '../support/tmux.ts';
+import type { Server, Servers } from './servers.ts';
 
 type Network = Pick<Servers<0>, 'admin' | 'sshConfig'>;
 

@@ -1,6 +1,6 @@
-import { decodeCommand } from '../../cluster/apply/command.js';
-import { index, type Term } from '../../cluster/numbers.js';
-import type { Entry, Message } from '../../cluster/raft/types.js';
+import { decodeCommand } from '../../cluster/apply/command.ts';
+import { index, type Term } from '../../cluster/numbers.ts';
+import type { Entry, Message } from '../../cluster/raft/types.ts';
 
 /** The value that a client's put or swap writes. No two calls have the same one. */
 function valueIn(data: Uint8Array): string | undefined {

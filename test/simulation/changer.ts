@@ -1,9 +1,9 @@
-import { ClusterError } from '../../cluster/errors.js';
-import type { Replica } from '../../cluster/member/replica.js';
-import { type MemberId, memberId, noMember } from '../../cluster/numbers.js';
-import type { Caller, Member, MemberChange } from '../../cluster/operations/action.js';
-import type { SimulatedHost } from './host.js';
-import type { Schedule } from './schedule.js';
+import { ClusterError } from '../../cluster/errors.ts';
+import type { Replica } from '../../cluster/member/replica.ts';
+import { type MemberId, memberId, noMember } from '../../cluster/numbers.ts';
+import type { Caller, Member, MemberChange } from '../../cluster/operations/action.ts';
+import type { SimulatedHost } from './host.ts';
+import type { Schedule } from './schedule.ts';
 
 const owner = 700;
 const maxVoters = 5;

@@ -1,5 +1,5 @@
-import { changedTheStore, type History, type Operation, type SerializableRead } from './history.js';
-import { isLinearizable } from './linearizability.js';
+import { changedTheStore, type History, type Operation, type SerializableRead } from './history.ts';
+import { isLinearizable } from './linearizability.ts';
 
 /** What is wrong with the history, in words; [] when nothing is. */
 export function faultsOf(history: History): readonly string[] {

@@ -1,14 +1,14 @@
-import type { Requester } from '../../cluster/consensus.js';
-import { ClusterError, type ClusterErrorCode, hasCode } from '../../cluster/errors.js';
-import type { Replica } from '../../cluster/member/replica.js';
-import { revision } from '../../cluster/numbers.js';
-import type { Action, ActionOutcome, Caller } from '../../cluster/operations/action.js';
-import type { RangeResult } from '../../cluster/operations/kv.js';
-import { bytes, del, get, put, txn, when } from '../cluster/store/operations.js';
-import type { AbandonedWrites } from './abandoned-writes.js';
-import type { Answer, Call, History } from './history.js';
-import type { SimulatedHost } from './host.js';
-import type { Schedule } from './schedule.js';
+import type { Requester } from '../../cluster/consensus.ts';
+import { ClusterError, type ClusterErrorCode, hasCode } from '../../cluster/errors.ts';
+import type { Replica } from '../../cluster/member/replica.ts';
+import { revision } from '../../cluster/numbers.ts';
+import type { Action, ActionOutcome, Caller } from '../../cluster/operations/action.ts';
+import type { RangeResult } from '../../cluster/operations/kv.ts';
+import { bytes, del, get, put, txn, when } from '../cluster/store/operations.ts';
+import type { AbandonedWrites } from './abandoned-writes.ts';
+import type { Answer, Call, History } from './history.ts';
+import type { SimulatedHost } from './host.ts';
+import type { Schedule } from './schedule.ts';
 
 export interface ClientsOptions {
   readonly schedule: Schedule;

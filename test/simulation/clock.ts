@@ -1,5 +1,5 @@
-import type { Cancel, Clock } from '../../cluster/clock.js';
-import type { Schedule } from './schedule.js';
+import type { Cancel, Clock } from '../../cluster/clock.ts';
+import type { Schedule } from './schedule.ts';
 
 /** The clock of one life of a member: when that is over nothing is called any more. */
 export class SimulatedClock implements Clock {

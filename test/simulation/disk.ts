@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '../../cluster/disk.js';
+import type { Disk, DiskFile } from '../../cluster/disk.ts';
 
 /** What a crash leaves of a write that was not synced: nothing, all of it, or some of its pieces of this size. */
 export type Tearing = 'lose' | 'keep' | 512 | 4096;

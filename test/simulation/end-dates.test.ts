@@ -1,11 +1,11 @@
 // The leader ends grants. Time is simulated here; test/wizard/access/end-dates.integration.test.ts has real members.
 
 import test, { type ExecutionContext } from 'ava';
-import type { AccessDeclaration, Action } from '../../cluster/operations/action.js';
-import { endDateRole, parseEndDateRole } from '../../cluster/operations/end-dates.js';
-import { codeOf } from '../cluster/driver/rig.js';
-import type { SimulatedHost } from './host.js';
-import { LoadedCluster, replicaOf } from './loaded-cluster.js';
+import type { AccessDeclaration, Action } from '../../cluster/operations/action.ts';
+import { endDateRole, parseEndDateRole } from '../../cluster/operations/end-dates.ts';
+import { codeOf } from '../cluster/driver/rig.ts';
+import type { SimulatedHost } from './host.ts';
+import { LoadedCluster, replicaOf } from './loaded-cluster.ts';
 
 const endsAt = 5_000;
 const yearMs = 365 * 86_400_000;

@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
-import { seededRandom } from '../support/seeded-random.js';
-import { sized, testSeed } from '../support/size.js';
-import type { SimulatedHost } from './host.js';
-import { LoadedCluster, replicaOf } from './loaded-cluster.js';
+import { seededRandom } from '../support/seeded-random.ts';
+import { sized, testSeed } from '../support/size.ts';
+import type { SimulatedHost } from './host.ts';
+import { LoadedCluster, replicaOf } from './loaded-cluster.ts';
 
 // Writes during a change of the leader. All times are simulated; the election timeout is 200 ms.
 

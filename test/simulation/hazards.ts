@@ -1,6 +1,6 @@
-import type { Ending, SimulatedHost } from './host.js';
-import type { SimulatedNetwork } from './network.js';
-import type { Schedule } from './schedule.js';
+import type { Ending, SimulatedHost } from './host.ts';
+import type { SimulatedNetwork } from './network.ts';
+import type { Schedule } from './schedule.ts';
 
 const owner = 500;
 const maxDownMs = 1500;

@@ -1,4 +1,4 @@
-import type { Revision } from '../../cluster/numbers.js';
+import type { Revision } from '../../cluster/numbers.ts';
 
 /** What clients do with one key. Values are never written twice. */
 export type Call =

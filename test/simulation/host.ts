@@ -1,18 +1,18 @@
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { SimpleTokenStore } from '../../cluster/auth/tokens.js';
-import { Log } from '../../cluster/log/log.js';
-import type { LogFields, Logger } from '../../cluster/logger.js';
-import { type DataDir, dataDir } from '../../cluster/member/data/folder.js';
-import { Replica } from '../../cluster/member/replica.js';
-import type { ClusterId, MemberId } from '../../cluster/numbers.js';
-import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
-import type { Entry } from '../../cluster/raft/types.js';
-import { SimulatedClock } from './clock.js';
-import { SimulatedDisk, type Tearing } from './disk.js';
-import type { SimulatedNetwork } from './network.js';
-import type { Schedule } from './schedule.js';
-import { SlowDisk } from './slow-disk.js';
+import { SimpleTokenStore } from '../../cluster/auth/tokens.ts';
+import { Log } from '../../cluster/log/log.ts';
+import type { LogFields, Logger } from '../../cluster/logger.ts';
+import { type DataDir, dataDir } from '../../cluster/member/data/folder.ts';
+import { Replica } from '../../cluster/member/replica.ts';
+import type { ClusterId, MemberId } from '../../cluster/numbers.ts';
+import type { AccessDeclaration, Member } from '../../cluster/operations/action.ts';
+import type { Entry } from '../../cluster/raft/types.ts';
+import { SimulatedClock } from './clock.ts';
+import { SimulatedDisk, type Tearing } from './disk.ts';
+import type { SimulatedNetwork } from './network.ts';
+import type { Schedule } from './schedule.ts';
+import { SlowDisk } from './slow-disk.ts';
 
 export interface HostOptions {
   readonly owner: number;

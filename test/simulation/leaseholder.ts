@@ -1,9 +1,9 @@
-import { ClusterError } from '../../cluster/errors.js';
-import type { Replica } from '../../cluster/member/replica.js';
-import { type LeaseId, leaseId } from '../../cluster/numbers.js';
-import { put } from '../cluster/store/operations.js';
-import type { SimulatedHost } from './host.js';
-import type { Schedule } from './schedule.js';
+import { ClusterError } from '../../cluster/errors.ts';
+import type { Replica } from '../../cluster/member/replica.ts';
+import { type LeaseId, leaseId } from '../../cluster/numbers.ts';
+import { put } from '../cluster/store/operations.ts';
+import type { SimulatedHost } from './host.ts';
+import type { Schedule } from './schedule.ts';
 
 /** What a cluster has said of a lease: asked at `at`, it is to live until then at least. */
 export interface Promised {

@@ -2,17 +2,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
-import { type LeaseId, leaseId } from '../../cluster/numbers.js';
-import { get } from '../cluster/store/operations.js';
-import { seededRandom } from '../support/seeded-random.js';
-import { sized } from '../support/size.js';
-import { Hazards } from './hazards.js';
-import { SimulatedHost } from './host.js';
-import { Leaseholder } from './leaseholder.js';
-import { SimulatedNetwork } from './network.js';
-import { Schedule } from './schedule.js';
-import { tableDigests } from './tables.js';
+import { initialClusterId, initialMembers } from '../../cluster/members/members.ts';
+import { type LeaseId, leaseId } from '../../cluster/numbers.ts';
+import { get } from '../cluster/store/operations.ts';
+import { seededRandom } from '../support/seeded-random.ts';
+import { sized } from '../support/size.ts';
+import { Hazards } from './hazards.ts';
+import { SimulatedHost } from './host.ts';
+import { Leaseholder } from './leaseholder.ts';
+import { SimulatedNetwork } from './network.ts';
+import { Schedule } from './schedule.ts';
+import { tableDigests } from './tables.ts';
 
 // Leases on whole members over a simulated disk, network and clock. LEASE_SEEDS=1-500 runs others than the fixed seeds.
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { fc } from '../support/fast-check.js';
-import type { Answer, Call, Operation } from './history.js';
-import { agree, effect, isLinearizable } from './linearizability.js';
+import { fc } from '../support/fast-check.ts';
+import type { Answer, Call, Operation } from './history.ts';
+import { agree, effect, isLinearizable } from './linearizability.ts';
 
 // The checker must find what is wrong: each of these histories differs from a right one in a single place.
 

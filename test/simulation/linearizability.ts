@@ -1,4 +1,4 @@
-import type { Answer, Call, Operation } from './history.js';
+import type { Answer, Call, Operation } from './history.ts';
 
 type Value = string | undefined;
 type Answered = Operation & { readonly answer: Answer };

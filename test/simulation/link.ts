@@ -1,6 +1,6 @@
-import { bytesOfMessage } from '../../cluster/peers/codec.js';
-import { defaultLimits, SendQueue } from '../../cluster/peers/limits.js';
-import type { Message } from '../../cluster/raft/types.js';
+import { bytesOfMessage } from '../../cluster/peers/codec.ts';
+import { defaultLimits, SendQueue } from '../../cluster/peers/limits.ts';
+import type { Message } from '../../cluster/raft/types.ts';
 
 interface Wire {
   /** Calls back after the time that this many bytes take. */

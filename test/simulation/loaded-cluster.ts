@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { ExecutionContext } from 'ava';
-import type { Replica } from '../../cluster/member/replica.js';
-import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
-import { codeOf } from '../cluster/driver/rig.js';
-import { get, put } from '../cluster/store/operations.js';
-import { temporaryFolder } from '../support/folders.js';
-import { seededRandom } from '../support/seeded-random.js';
-import { type HostOptions, SimulatedHost } from './host.js';
-import { SimulatedNetwork } from './network.js';
-import { Schedule } from './schedule.js';
+import type { Replica } from '../../cluster/member/replica.ts';
+import { initialClusterId, initialMembers } from '../../cluster/members/members.ts';
+import { codeOf } from '../cluster/driver/rig.ts';
+import { get, put } from '../cluster/store/operations.ts';
+import { temporaryFolder } from '../support/folders.ts';
+import { seededRandom } from '../support/seeded-random.ts';
+import { type HostOptions, SimulatedHost } from './host.ts';
+import { SimulatedNetwork } from './network.ts';
+import { Schedule } from './schedule.ts';
 
 const clientOwner = 1000;
 const maxWaitMs = 10_000;

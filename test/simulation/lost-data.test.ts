@@ -2,13 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
-import { noMember } from '../../cluster/numbers.js';
-import { get, put } from '../cluster/store/operations.js';
-import { seededRandom } from '../support/seeded-random.js';
-import { SimulatedHost } from './host.js';
-import { SimulatedNetwork } from './network.js';
-import { Schedule } from './schedule.js';
+import { initialClusterId, initialMembers } from '../../cluster/members/members.ts';
+import { noMember } from '../../cluster/numbers.ts';
+import { get, put } from '../cluster/store/operations.ts';
+import { seededRandom } from '../support/seeded-random.ts';
+import { SimulatedHost } from './host.ts';
+import { SimulatedNetwork } from './network.ts';
+import { Schedule } from './schedule.ts';
 
 interface Story {
   readonly hosts: readonly SimulatedHost[];

@@ -1,12 +1,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ByteSource } from '../../cluster/byte-source.js';
-import { ClusterError } from '../../cluster/errors.js';
-import type { MemberId } from '../../cluster/numbers.js';
-import type { Peer, PeerNetwork, RpcHandler } from '../../cluster/peers/network.js';
-import type { Message, SnapshotMetadata } from '../../cluster/raft/types.js';
-import { SimulatedLink } from './link.js';
-import type { Schedule } from './schedule.js';
+import type { ByteSource } from '../../cluster/byte-source.ts';
+import { ClusterError } from '../../cluster/errors.ts';
+import type { MemberId } from '../../cluster/numbers.ts';
+import type { Peer, PeerNetwork, RpcHandler } from '../../cluster/peers/network.ts';
+import type { Message, SnapshotMetadata } from '../../cluster/raft/types.ts';
+import { SimulatedLink } from './link.ts';
+import type { Schedule } from './schedule.ts';
 
 export interface NetworkHazards {
   /** Shares of messages. A proposal is never repeated: see PeerNetwork. */

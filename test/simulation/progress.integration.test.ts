@@ -1,8 +1,8 @@
 import test from 'ava';
-import { leaseId } from '../../cluster/numbers.js';
-import { codeOf } from '../cluster/driver/rig.js';
-import { put } from '../cluster/store/operations.js';
-import { LoadedCluster, replicaOf } from './loaded-cluster.js';
+import { leaseId } from '../../cluster/numbers.ts';
+import { codeOf } from '../cluster/driver/rig.ts';
+import { put } from '../cluster/store/operations.ts';
+import { LoadedCluster, replicaOf } from './loaded-cluster.ts';
 
 // Members make progress when bandwidth and CPU are limited. All times are simulated; the election timeout is 200 ms.
 

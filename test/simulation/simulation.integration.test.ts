@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { sized } from '../support/size.js';
-import { Simulation, type SimulationOptions, type SimulationResult } from './simulation.js';
+import { sized } from '../support/size.ts';
+import { Simulation, type SimulationOptions, type SimulationResult } from './simulation.ts';
 
 // Whole members over a simulated disk, network and clock. SIMULATION_SEEDS runs others than the fixed seeds:
 //

@@ -1,22 +1,22 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { decodeCommand } from '../../cluster/apply/command.js';
-import type { Replica } from '../../cluster/member/replica.js';
-import { initialClusterId, initialMembers } from '../../cluster/members/members.js';
-import { type MemberId, noMember } from '../../cluster/numbers.js';
-import type { AccessDeclaration, Member } from '../../cluster/operations/action.js';
-import type { Entry } from '../../cluster/raft/types.js';
-import { seededRandom } from '../support/seeded-random.js';
-import { AbandonedWrites } from './abandoned-writes.js';
-import { Changer } from './changer.js';
-import { faultsOf } from './checks.js';
-import { Client } from './clients.js';
-import { Hazards } from './hazards.js';
-import { History } from './history.js';
-import { SimulatedHost } from './host.js';
-import { SimulatedNetwork } from './network.js';
-import { Schedule } from './schedule.js';
-import { tableDigests } from './tables.js';
+import { decodeCommand } from '../../cluster/apply/command.ts';
+import type { Replica } from '../../cluster/member/replica.ts';
+import { initialClusterId, initialMembers } from '../../cluster/members/members.ts';
+import { type MemberId, noMember } from '../../cluster/numbers.ts';
+import type { AccessDeclaration, Member } from '../../cluster/operations/action.ts';
+import type { Entry } from '../../cluster/raft/types.ts';
+import { seededRandom } from '../support/seeded-random.ts';
+import { AbandonedWrites } from './abandoned-writes.ts';
+import { Changer } from './changer.ts';
+import { faultsOf } from './checks.ts';
+import { Client } from './clients.ts';
+import { Hazards } from './hazards.ts';
+import { History } from './history.ts';
+import { SimulatedHost } from './host.ts';
+import { SimulatedNetwork } from './network.ts';
+import { Schedule } from './schedule.ts';
+import { tableDigests } from './tables.ts';
 
 export interface SimulationResult {
   /** What is wrong; [] when nothing is. */

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from '../../cluster/disk.js';
+import type { Disk, DiskFile } from '../../cluster/disk.ts';
 
 /** A disk whose syncs take virtual time, until it is told to hurry. */
 export class SlowDisk implements Disk {

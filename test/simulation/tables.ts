@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
-import type { MemberState } from '../../cluster/member/state.js';
-import * as file from '../../cluster/store/tables/data-file.js';
+import type { MemberState } from '../../cluster/member/state.ts';
+import * as file from '../../cluster/store/tables/data-file.ts';
 
 export const copyState = (state: MemberState, path: string): Promise<void> =>
   state.withSnapshot(path, (source) => writeFile(path, source.read(0, source.size)));

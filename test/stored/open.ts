@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
-import { execute } from '../support/programs.js';
-import { main } from '../support/quorate.js';
-import { archiveOf, clockAt, type Facts, Site, savedAt } from './site.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { execute } from '../support/programs.ts';
+import { main } from '../support/quorate.ts';
+import { archiveOf, clockAt, type Facts, Site, savedAt } from './site.ts';
 
 /** Unpacks an archive. Its commands run the current build, ten minutes after the archive was begun. */
 export async function openArchive(t: ExecutionContext, name: string): Promise<{ site: Site; facts: Facts }> {

@@ -2,11 +2,11 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor, isAllowed } from '../support/etcdctl.js';
-import { requires } from '../support/required-tools.js';
-import { until } from '../support/wait.js';
-import { openArchive } from './open.js';
-import type { Facts, Site } from './site.js';
+import { etcdctlFor, isAllowed } from '../support/etcdctl.ts';
+import { requires } from '../support/required-tools.ts';
+import { until } from '../support/wait.ts';
+import { openArchive } from './open.ts';
+import type { Facts, Site } from './site.ts';
 
 const { serial } = requires('faketime', 'etcdctl', 'curl', 'openssl');
 

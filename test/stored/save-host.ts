@@ -3,11 +3,11 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bootServers } from '../servers/boot.js';
-import { fakeTimeVariables, shiftServerClock } from '../servers/shifted-clock.js';
-import { execute } from '../support/programs.js';
-import { Teardowns } from '../support/teardowns.js';
-import { archiveOf, savedAt } from './site.js';
+import { bootServers } from '../servers/boot.ts';
+import { fakeTimeVariables, shiftServerClock } from '../servers/shifted-clock.ts';
+import { execute } from '../support/programs.ts';
+import { Teardowns } from '../support/teardowns.ts';
+import { archiveOf, savedAt } from './site.ts';
 
 const [release = '', bin = '', isInside] = process.argv.slice(2);
 const folder = '/srv/demo';

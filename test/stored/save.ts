@@ -3,11 +3,11 @@
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor } from '../support/etcdctl.js';
-import { execute } from '../support/programs.js';
-import { signInLink } from '../wizard/portal/kits.js';
-import { runningProvider } from '../wizard/portal/provider.js';
-import { archiveOf, clockAt, type Facts, Site, savedAt } from './site.js';
+import { etcdctlFor } from '../support/etcdctl.ts';
+import { execute } from '../support/programs.ts';
+import { signInLink } from '../wizard/portal/kits.ts';
+import { runningProvider } from '../wizard/portal/provider.ts';
+import { archiveOf, clockAt, type Facts, Site, savedAt } from './site.ts';
 
 const [name = '', bin = '', isInside] = process.argv.slice(2);
 const [, minor = '0', scenario = 'users'] = /^\d+\.(\d+)\.\d+(?:-(\w+))?$/.exec(name) ?? [];

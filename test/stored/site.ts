@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { type EtcdctlOptions, etcdctlFor } from '../support/etcdctl.js';
-import { fakeTime } from '../support/fake-time.js';
-import { type ShellResult, shell } from '../support/shell.js';
+import { type EtcdctlOptions, etcdctlFor } from '../support/etcdctl.ts';
+import { fakeTime } from '../support/fake-time.ts';
+import { type ShellResult, shell } from '../support/shell.ts';
 
 /** Long enough ago that the saved certificates have expired, so a test that used today's date would fail at once. */
 export const savedAt = new Date('2025-01-01T00:00:00Z');

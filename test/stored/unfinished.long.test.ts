@@ -1,10 +1,10 @@
 // States that only an earlier release could leave behind.
 
 import { X509Certificate } from 'node:crypto';
-import { etcdctlFor, isAllowed } from '../support/etcdctl.js';
-import { keyTypesOfText } from '../support/keys.js';
-import { requires } from '../support/required-tools.js';
-import { openArchive } from './open.js';
+import { etcdctlFor, isAllowed } from '../support/etcdctl.ts';
+import { keyTypesOfText } from '../support/keys.ts';
+import { requires } from '../support/required-tools.ts';
+import { openArchive } from './open.ts';
 
 const { serial } = requires('faketime', 'etcdctl', 'curl', 'openssl');
 

@@ -1,11 +1,11 @@
 // Gives a cluster the history of one in production, where a new member receives a Raft snapshot instead of the log.
 
 import type { ExecutionContext } from 'ava';
-import { mapConcurrent } from '../../wizard/util/concurrent.js';
-import { succeed } from './filled-clusters.js';
-import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from './local-cluster.js';
-import { execute } from './programs.js';
-import { etcdPath } from './required-tools.js';
+import { mapConcurrent } from '../../wizard/util/concurrent.ts';
+import { succeed } from './filled-clusters.ts';
+import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from './local-cluster.ts';
+import { execute } from './programs.ts';
+import { etcdPath } from './required-tools.ts';
 
 /** etcd 3.6 saves a Raft snapshot after 10,000 entries, and keeps the last 5,000. */
 const writeCount = 10_500;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type Authority, createAuthority } from '../../pki/index.js';
-import { temporaryFolder } from './folders.js';
+import { type Authority, createAuthority } from '../../pki/index.ts';
+import { temporaryFolder } from './folders.ts';
 
 /** PEM, as a TLS client or server takes it. */
 export interface TlsFiles {

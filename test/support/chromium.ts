@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type BrowserContext, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
-import { shared } from './shared-fixture.js';
+import { shared } from './shared-fixture.ts';
 
 /** Without these, Chromium looks for updates of its own, which have nothing to do with a test. */
 const quiet = [

@@ -1,5 +1,5 @@
 // Clients whose access has ended, and that keep trying to write. As a program, it prints each definite answer:
-// `node ended-clients.js USERS-FOLDER ENDPOINTS CLIENT...`, where a client is the name of a kit, or `USER:PASSWORD`.
+// `node ended-clients.ts USERS-FOLDER ENDPOINTS CLIENT...`, where a client is the name of a kit, or `USER:PASSWORD`.
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

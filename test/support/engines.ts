@@ -1,6 +1,6 @@
 // The engine of a journey that runs on only one. QUORATE_TEST_ENGINE selects it for all of them.
 
-import type { EngineName } from '../../wizard/plan/plan.js';
+import type { EngineName } from '../../wizard/plan/plan.ts';
 
 export const bothEngines: readonly EngineName[] = ['included', 'etcd'];
 

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import satisfies from 'semver/functions/satisfies.js';
 import which from 'which';
-import { type Requirement, unavailable } from './required-tools.js';
+import { type Requirement, unavailable } from './required-tools.ts';
 
 /** The name of each minor version in PATH, and the releases from which the next one can be reached. */
 const programs = {

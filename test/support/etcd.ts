@@ -4,10 +4,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
-import type { TestAuthority } from './certificates.js';
-import { etcdutl } from './etcdctl.js';
-import { temporaryFolder } from './folders.js';
-import { freePort } from './ports.js';
+import type { TestAuthority } from './certificates.ts';
+import { etcdutl } from './etcdctl.ts';
+import { temporaryFolder } from './folders.ts';
+import { freePort } from './ports.ts';
 
 /** The minor version of the etcd in PATH, such as 6 for 3.6.14. Tests expect etcdctl and etcdutl of the same release. */
 export const etcdMinorVersion = (): number =>

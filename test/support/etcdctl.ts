@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import which from 'which';
-import type { TestCluster } from './local-cluster.js';
-import { execute } from './programs.js';
+import type { TestCluster } from './local-cluster.ts';
+import { execute } from './programs.ts';
 
 type CommandLine = readonly [program: string, args: readonly string[]];
 

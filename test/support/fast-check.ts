@@ -1,7 +1,7 @@
 // fast-check with the seed of this run. The linter rejects other imports of the functions that need it.
 
 import * as fc from 'fast-check';
-import { testSeed } from './size.js';
+import { testSeed } from './size.ts';
 
 fc.configureGlobal({ seed: testSeed });
 

@@ -1,7 +1,7 @@
 import { mkdtempSync, renameSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import type { TestCluster } from './local-cluster.js';
-import type { Ended } from './quorate.js';
+import type { TestCluster } from './local-cluster.ts';
+import type { Ended } from './quorate.ts';
 
 /** Runs a command that has to succeed, and returns all of its output. */
 export async function succeed(t: ExecutionContext, running: Promise<Ended>): Promise<string> {

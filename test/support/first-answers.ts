@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import type { EtcdctlOptions } from './etcdctl.js';
-import { temporaryFolder } from './folders.js';
+import type { EtcdctlOptions } from './etcdctl.ts';
+import { temporaryFolder } from './folders.ts';
 
 /**
  * Starts `forbidden-writer.ts` with a copy of the kit of `app`, and waits until it tries.
@@ -19,7 +19,7 @@ export async function startForbiddenWriter(
 ): Promise<() => Promise<string[]>> {
   const kit = temporaryFolder(t);
   cpSync(join(dir, 'users/app'), kit, { recursive: true });
-  const script = fileURLToPath(new URL('forbidden-writer.js', import.meta.url));
+  const script = fileURLToPath(new URL('forbidden-writer.ts', import.meta.url));
   const child = spawn(...on(process.execPath, script, kit, 'app', ...endpoints), {
     stdio: ['ignore', 'pipe', 'inherit'],
   });

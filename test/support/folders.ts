@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
-import { checkSecretsAtEnd } from './final-checks/index.js';
-import { findExposedSecrets } from './final-checks/secrets.js';
+import { checkSecretsAtEnd } from './final-checks/index.ts';
+import { findExposedSecrets } from './final-checks/secrets.ts';
 
 /** A folder of the test's own, gone when it ends. Before that, the secrets of each DIR and kit in it are checked. */
 export function temporaryFolder(t: Pick<ExecutionContext, 'teardown'>): string {

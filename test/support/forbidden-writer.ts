@@ -1,5 +1,5 @@
 // A client that tries to write outside its prefix from before a cluster's first start. As a program, it prints each
-// member's first answer: `node forbidden-writer.js KIT USER ENDPOINT...`
+// member's first answer: `node forbidden-writer.ts KIT USER ENDPOINT...`
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { codeBlocks } from './markdown.js';
+import { codeBlocks } from './markdown.ts';
 
 const index = readFileSync('docs/README.md', 'utf8');
 

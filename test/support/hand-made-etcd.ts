@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor } from './etcdctl.js';
-import { temporaryFolder } from './folders.js';
-import { freePorts } from './ports.js';
-import { execute } from './programs.js';
+import { etcdctlFor } from './etcdctl.ts';
+import { temporaryFolder } from './folders.ts';
+import { freePorts } from './ports.ts';
+import { execute } from './programs.ts';
 
 // An etcd as people set it up without Quorate: a CA and certificates by openssl, and members that somebody starts.
 

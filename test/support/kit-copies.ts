@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { atPort, isAllowed, kitIn } from './etcdctl.js';
-import type { TestCluster } from './local-cluster.js';
-import { execute } from './programs.js';
-import type { Ended } from './quorate.js';
+import { atPort, isAllowed, kitIn } from './etcdctl.ts';
+import type { TestCluster } from './local-cluster.ts';
+import { execute } from './programs.ts';
+import type { Ended } from './quorate.ts';
 
 /** The files of a client, outside DIR. */
 export interface KitCopy {

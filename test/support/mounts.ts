@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import { tmpdir } from 'node:os';
-import { type Requirement, requires, unavailable } from './required-tools.js';
+import { type Requirement, requires, unavailable } from './required-tools.ts';
 
 /** The options of `unshare` for a private mount namespace. Users other than root also need a user namespace. */
 export const mountNamespace: readonly string[] =

@@ -1,9 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { ExecutionContext } from 'ava';
-import { execute } from './programs.js';
-import { shell } from './shell.js';
-import { within } from './wait.js';
+import { execute } from './programs.ts';
+import { shell } from './shell.ts';
+import { within } from './wait.ts';
 
 let links = 0;
 

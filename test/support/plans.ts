@@ -1,7 +1,7 @@
-import { podMember } from '../../wizard/plan/kubernetes-schema.js';
-import { parsePlan } from '../../wizard/plan/parse.js';
-import type { EngineName, Plan, RunMode } from '../../wizard/plan/plan.js';
-import { localPorts } from '../../wizard/plan/plan.js';
+import { podMember } from '../../wizard/plan/kubernetes-schema.ts';
+import { parsePlan } from '../../wizard/plan/parse.ts';
+import type { EngineName, Plan, RunMode } from '../../wizard/plan/plan.ts';
+import { localPorts } from '../../wizard/plan/plan.ts';
 
 /** Plans of every kind, with users and permissions of every kind. */
 export function samplePlan(engine: EngineName, run: RunMode, count: number): Plan {

@@ -1,5 +1,5 @@
 import type { ExecutionContext } from 'ava';
-import { appliedCluster, type ClusterOptions } from './local-cluster.js';
+import { appliedCluster, type ClusterOptions } from './local-cluster.ts';
 
 /** An applied cluster. `run` takes a command line; `done` also requires success, and returns the output. */
 export async function prepared(t: ExecutionContext, options: ClusterOptions) {

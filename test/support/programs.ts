@@ -2,7 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
 import type { ExecutionContext } from 'ava';
-import { withoutGuard } from './network-guard.js';
+import { withoutGuard } from './network-guard.ts';
 
 /** Runs a program to its end. Rejects unless it exits with 0. */
 export const execute = promisify(execFile);

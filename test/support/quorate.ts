@@ -4,14 +4,14 @@ import { Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { quoteShell } from '#templates';
-import { runCli } from '../../wizard/ui/bin/program.js';
-import { reportError } from '../../wizard/ui/cli/report.js';
-import { Terminal } from '../../wizard/ui/cli/terminal.js';
-import { isRefusal } from '../../wizard/util/errors/work.js';
-import { type Failure, watchDir } from './refusals.js';
+import { runCli } from '../../wizard/ui/bin/program.ts';
+import { reportError } from '../../wizard/ui/cli/report.ts';
+import { Terminal } from '../../wizard/ui/cli/terminal.ts';
+import { isRefusal } from '../../wizard/util/errors/work.ts';
+import { type Failure, watchDir } from './refusals.ts';
 
 /** The bin. */
-export const main = fileURLToPath(new URL('../../bundle/main.js', import.meta.url));
+export const main = fileURLToPath(new URL('../../dist/bundle/main.js', import.meta.url));
 
 export interface Ended {
   readonly code: number | null;

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { frameHeaderBytes } from '../../cluster/wire/grpc-frames.js';
+import { frameHeaderBytes } from '../../cluster/wire/grpc-frames.ts';
 
 // HTTP/2 by hand (RFC 9113), for clients that no library would be: that leave things undone, or read nothing at all.
 

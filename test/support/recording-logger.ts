@@ -1,4 +1,4 @@
-import type { LogFields, Logger } from '../../cluster/logger.js';
+import type { LogFields, Logger } from '../../cluster/logger.ts';
 
 export interface Line {
   readonly level: string;

@@ -5,7 +5,7 @@ import { hash } from 'node:crypto';
 import fs, { type Dirent } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { appliedPlanFile, historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.js';
+import { appliedPlanFile, historyFile, portalFiles, stateFile } from '../../wizard/dir/layout.ts';
 
 // The originals: a test replaces these functions to see which files a command opens.
 const { closeSync, openSync, readdirSync, readFileSync, statSync } = fs;

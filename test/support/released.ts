@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, symlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { execute } from './programs.js';
+import { execute } from './programs.ts';
 
 /** The version and the commit of the last release. test/stored/ has the data of earlier ones. */
 export const lastRelease = { version: '0.9.0', commit: 'fe6f43ff' } as const;
@@ -9,7 +9,7 @@ export const lastRelease = { version: '0.9.0', commit: 'fe6f43ff' } as const;
 async function build(commit: string, folder: string): Promise<void> {
   await execute('sh', ['-c', `git archive ${commit} | tar -x --exclude='*.test.ts' -C "$0"`, folder]);
   await symlink(resolve('node_modules'), join(folder, 'node_modules'));
-  await execute(process.execPath, ['scripts/build.mjs'], { cwd: folder });
+  await execute('npm', ['run', 'build'], { cwd: folder });
 }
 
 /** The bin of a release, built from the project's history with today's packages, and cached. */

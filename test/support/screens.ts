@@ -1,12 +1,12 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { version } from '../../wizard/version.js';
-import type { Pane } from './tmux.js';
+import { version } from '../../wizard/version.ts';
+import type { Pane } from './tmux.ts';
 
 // What a terminal shows, step by step, as a file to be read: npm run test:update writes it again.
 
-const folder = new URL('../../../test/golden/screens/', import.meta.url);
+const folder = new URL('../golden/screens/', import.meta.url);
 
 export interface Film {
   /** Waits for the pattern, which is to be the last that comes on the screen, and keeps what stands there. */

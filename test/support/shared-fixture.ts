@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { Teardowns } from './teardowns.js';
+import { Teardowns } from './teardowns.ts';
 
 /**
  * A fixture for several tests of a file that do not damage it. The first one creates it, and it is torn down after the

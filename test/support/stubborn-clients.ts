@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect as connectPlain, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls } from 'node:tls';
-import { kvMethods, watchMethods } from '../../cluster/wire/services.js';
-import { callFrames, framed, opening } from './raw-http2.js';
+import { kvMethods, watchMethods } from '../../cluster/wire/services.ts';
+import { callFrames, framed, opening } from './raw-http2.ts';
 
 /** What the clients read. Put it first, so that their responses fill the connection's buffers. */
 export const largeValue = { key: Buffer.from('/app/stubborn'), value: Buffer.alloc(1_000_000) } as const;

@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import test, { registerCompletionHandler } from 'ava';
-import { guardNetwork } from './network-guard.js';
+import { guardNetwork } from './network-guard.ts';
 
 /** How long the sockets and child processes of a test file may stay open after its last test. */
 const graceMs = 20_000;

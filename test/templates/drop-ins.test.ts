@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { temporaryFolder } from '../support/folders.js';
+import { temporaryFolder } from '../support/folders.ts';
 
-const script = fileURLToPath(new URL('../../../templates/host/by-hand.sh', import.meta.url));
+const script = fileURLToPath(new URL('../../templates/host/by-hand.sh', import.meta.url));
 const unit = 'quorate-test-member.service';
 
 /** What the host script reports of a drop-in with this line, in which `@` is a folder with two environment files. */

@@ -2,10 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, extname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { filesBelow } from '../support/folders.js';
-import { requires } from '../support/required-tools.js';
+import { filesBelow } from '../support/folders.ts';
+import { requires } from '../support/required-tools.ts';
 
-const root = fileURLToPath(new URL('../../../', import.meta.url));
+const root = fileURLToPath(new URL('../../', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 const isShellScript = (path: string): boolean =>

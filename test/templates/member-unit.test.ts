@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { type CertificateUnits, certificateUnits, type MemberUnit, memberUnit, TemplateError } from '#templates';
-import { requires } from '../support/required-tools.js';
-import { hostileValues } from './hostile.js';
-import { verified } from './systemd.js';
+import { requires } from '../support/required-tools.ts';
+import { hostileValues } from './hostile.ts';
+import { verified } from './systemd.ts';
 
 const unit: MemberUnit = {
   description: 'Quorate member of the cluster demo',

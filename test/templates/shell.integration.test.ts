@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { environmentFile, type Kit, kitEnvironment, kitReadme, quoteShellIfNeeded, TemplateError } from '#templates';
-import { addRelocation } from '../../wizard/artifacts/kit-relocation.js';
-import { requires } from '../support/required-tools.js';
-import { hostileValues } from './hostile.js';
+import { addRelocation } from '../../wizard/artifacts/kit-relocation.ts';
+import { requires } from '../support/required-tools.ts';
+import { hostileValues } from './hostile.ts';
 
 /** What a shell has in a variable after it has sourced a file: everything up to the NUL. */
 function sourced(shell: string, content: string, variables: readonly string[]): string[] {

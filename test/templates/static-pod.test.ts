@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import test from 'ava';
 import { parse } from 'yaml';
 import { type StaticPod, staticPod } from '#templates';
-import { requires } from '../support/required-tools.js';
-import { hostileValues } from './hostile.js';
+import { requires } from '../support/required-tools.ts';
+import { hostileValues } from './hostile.ts';
 
 const pod: StaticPod = {
   name: 'etcd-m1',

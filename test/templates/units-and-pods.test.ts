@@ -4,13 +4,13 @@ import { basename, dirname } from 'node:path';
 import { parseEnv } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
-import { desiredArtifacts } from '../../wizard/artifacts/desired.js';
-import { commonLayout } from '../../wizard/members/runtime/host-layout.js';
-import { parsePlan } from '../../wizard/plan/parse.js';
-import type { Plan } from '../../wizard/plan/plan.js';
-import { engineNames } from '../../wizard/plan/values.js';
-import { WizardError } from '../../wizard/util/errors/errors.js';
-import { samplePlan } from '../support/plans.js';
+import { desiredArtifacts } from '../../wizard/artifacts/desired.ts';
+import { commonLayout } from '../../wizard/members/runtime/host-layout.ts';
+import { parsePlan } from '../../wizard/plan/parse.ts';
+import type { Plan } from '../../wizard/plan/plan.ts';
+import { engineNames } from '../../wizard/plan/values.ts';
+import { WizardError } from '../../wizard/util/errors/errors.ts';
+import { samplePlan } from '../support/plans.ts';
 
 const installations = [
   {

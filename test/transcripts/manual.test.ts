@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { guidePages } from '../support/guide.js';
-import { codeBlocks } from '../support/markdown.js';
-import { type Exchange, parseTranscript, readTranscript, transcriptPaths, withoutVariation } from './transcript.js';
+import { guidePages } from '../support/guide.ts';
+import { codeBlocks } from '../support/markdown.ts';
+import { type Exchange, parseTranscript, readTranscript, transcriptPaths, withoutVariation } from './transcript.ts';
 
 const exchanges = transcriptPaths.flatMap(readTranscript);
 

@@ -5,11 +5,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { temporaryFolder } from '../support/folders.js';
-import { main, quorate } from '../support/quorate.js';
-import { asRoot } from '../support/required-tools.js';
-import { openPane, type Pane } from '../support/tmux.js';
-import { readTranscript, transcriptPaths, withoutVariation } from './transcript.js';
+import { temporaryFolder } from '../support/folders.ts';
+import { main, quorate } from '../support/quorate.ts';
+import { asRoot } from '../support/required-tools.ts';
+import { openPane, type Pane } from '../support/tmux.ts';
+import { readTranscript, transcriptPaths, withoutVariation } from './transcript.ts';
 
 const commandTimeoutMs = 180_000;
 

@@ -3,12 +3,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listFolder } from '#pki';
-import type { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.js';
-import type { SiteKind } from '../edits/site.js';
-import { withAllVersions } from '../support/etcd-releases.js';
-import type { Requirement } from '../support/required-tools.js';
+import type { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.ts';
+import type { SiteKind } from '../edits/site.ts';
+import { withAllVersions } from '../support/etcd-releases.ts';
+import type { Requirement } from '../support/required-tools.ts';
 import {
   besideWriter,
   changeTo,
@@ -20,7 +20,7 @@ import {
   isReported,
   startWith,
   upgradeByHand,
-} from './versions.js';
+} from './versions.ts';
 
 /** Writes until the members have saved a Raft snapshot, for which the plan has a low `snapshot-count`. */
 async function writeAndRestart(cluster: Cluster): Promise<void> {

@@ -1,10 +1,10 @@
-import { checkOneCluster } from '../edits/observe.js';
-import { withAllVersions } from '../support/etcd-releases.js';
-import { main } from '../support/quorate.js';
-import { requires } from '../support/required-tools.js';
-import { openPane } from '../support/tmux.js';
-import { testUpgrades } from './journeys.js';
-import { changeTo, curl, expectNoPanic, expectVersion, install, startWith, upgradeByHand } from './versions.js';
+import { checkOneCluster } from '../edits/observe.ts';
+import { withAllVersions } from '../support/etcd-releases.ts';
+import { main } from '../support/quorate.ts';
+import { requires } from '../support/required-tools.ts';
+import { openPane } from '../support/tmux.ts';
+import { testUpgrades } from './journeys.ts';
+import { changeTo, curl, expectNoPanic, expectVersion, install, startWith, upgradeByHand } from './versions.ts';
 
 const tools = requires('etcdctl', 'curl');
 

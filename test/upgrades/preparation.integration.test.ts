@@ -2,17 +2,17 @@
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hasV2Keys, readReplayedV2Requests } from '../../cluster/snapshots.js';
-import { silentReporter } from '../../wizard/dir/session.js';
-import { withRootClient } from '../../wizard/members/client/client.js';
-import { saveRaftSnapshots } from '../../wizard/members/client/raft-snapshots.js';
-import { installedEtcdVersion } from '../../wizard/members/engine/etcd.js';
-import { parsePlanText } from '../../wizard/plan/parse.js';
-import { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.js';
-import { startCluster } from '../edits/run.js';
-import { requires } from '../support/required-tools.js';
+import { hasV2Keys, readReplayedV2Requests } from '../../cluster/snapshots.ts';
+import { silentReporter } from '../../wizard/dir/session.ts';
+import { withRootClient } from '../../wizard/members/client/client.ts';
+import { saveRaftSnapshots } from '../../wizard/members/client/raft-snapshots.ts';
+import { installedEtcdVersion } from '../../wizard/members/engine/etcd.ts';
+import { parsePlanText } from '../../wizard/plan/parse.ts';
+import { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.ts';
+import { startCluster } from '../edits/run.ts';
+import { requires } from '../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

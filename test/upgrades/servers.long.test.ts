@@ -1,4 +1,4 @@
-import { onServersWith } from '../servers/servers.js';
-import { testUpgrades } from './journeys.js';
+import { onServersWith } from '../servers/servers.ts';
+import { testUpgrades } from './journeys.ts';
 
 testUpgrades(onServersWith('etcdctl', 'curl'), 'servers');

@@ -1,9 +1,9 @@
 import { chmod, copyFile, rm, writeFile } from 'node:fs/promises';
-import { checkOneCluster, oldKit, request } from '../edits/observe.js';
-import { binaryOf, withVersions } from '../support/etcd-releases.js';
-import { requires } from '../support/required-tools.js';
-import { testUnfinishedChanges } from './unfinished.js';
-import { expectVersion, install, startWith } from './versions.js';
+import { checkOneCluster, oldKit, request } from '../edits/observe.ts';
+import { binaryOf, withVersions } from '../support/etcd-releases.ts';
+import { requires } from '../support/required-tools.ts';
+import { testUnfinishedChanges } from './unfinished.ts';
+import { expectVersion, install, startWith } from './versions.ts';
 
 const tools = requires('etcdctl', 'curl');
 const { serial: test } = withVersions(['3.6', '3.7'], tools);

@@ -1,13 +1,13 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { checkOneCluster, processIds } from '../edits/observe.js';
-import { onServersWith } from '../servers/servers.js';
-import { binaryOf, withVersions } from '../support/etcd-releases.js';
-import { until } from '../support/wait.js';
-import { replaceBinary, testUnfinishedChanges } from './unfinished.js';
-import { expectNoPanic, expectVersion, startWith } from './versions.js';
+import type { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { checkOneCluster, processIds } from '../edits/observe.ts';
+import { onServersWith } from '../servers/servers.ts';
+import { binaryOf, withVersions } from '../support/etcd-releases.ts';
+import { until } from '../support/wait.ts';
+import { replaceBinary, testUnfinishedChanges } from './unfinished.ts';
+import { expectNoPanic, expectVersion, startWith } from './versions.ts';
 
 const tools = onServersWith('etcdctl', 'curl');
 const { serial: test } = withVersions(['3.5', '3.6', '3.7'], tools);

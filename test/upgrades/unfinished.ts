@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { copyFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.js';
-import { checkConverged } from '../edits/run.js';
-import type { SiteKind } from '../edits/site.js';
-import { binaryOf, type Minor, withVersions } from '../support/etcd-releases.js';
-import type { Requirement } from '../support/required-tools.js';
-import { expectNoPanic, expectVersion, install, interrupt, isReported, startWith } from './versions.js';
+import type { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.ts';
+import { checkConverged } from '../edits/run.ts';
+import type { SiteKind } from '../edits/site.ts';
+import { binaryOf, type Minor, withVersions } from '../support/etcd-releases.ts';
+import type { Requirement } from '../support/required-tools.ts';
+import { expectNoPanic, expectVersion, install, interrupt, isReported, startWith } from './versions.ts';
 
 const apply = ['apply', '--yes'];
 

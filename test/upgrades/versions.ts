@@ -8,13 +8,13 @@ import { delimiter, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { Cluster } from '../edits/cluster.js';
-import { set } from '../edits/edit.js';
-import { clientUrl, oldKit, request } from '../edits/observe.js';
-import type { SiteKind } from '../edits/site.js';
-import { binaryOf, type Minor } from '../support/etcd-releases.js';
-import { main } from '../support/quorate.js';
-import { until } from '../support/wait.js';
+import { Cluster } from '../edits/cluster.ts';
+import { set } from '../edits/edit.ts';
+import { clientUrl, oldKit, request } from '../edits/observe.ts';
+import type { SiteKind } from '../edits/site.ts';
+import { binaryOf, type Minor } from '../support/etcd-releases.ts';
+import { main } from '../support/quorate.ts';
+import { until } from '../support/wait.ts';
 
 /**
  * Selects a version. On this machine it replaces the etcd in PATH, as a package manager does.
@@ -130,7 +130,7 @@ export async function expectNoPanic(cluster: Cluster): Promise<void> {
   }
 }
 
-const writer = fileURLToPath(new URL('../edits/writer-process.js', import.meta.url));
+const writer = fileURLToPath(new URL('../edits/writer-process.ts', import.meta.url));
 
 /**
  * Does the work beside a client that writes, and checks that every member has each acknowledged write.

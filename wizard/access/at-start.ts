@@ -1,8 +1,8 @@
 import type { EtcdClient } from '#cluster';
-import type { Workspace } from '../members/workspace.js';
-import { bootstrapUsersAndRoles } from './bootstrap.js';
-import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.js';
-import { ensureIdentity } from './identity.js';
+import type { Workspace } from '../members/workspace.ts';
+import { bootstrapUsersAndRoles } from './bootstrap.ts';
+import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.ts';
+import { ensureIdentity } from './identity.ts';
 
 interface AtStartOptions {
   /** Whether to apply changes to users and roles in any case. Otherwise that is done only to enable auth. */

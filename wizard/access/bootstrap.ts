@@ -1,18 +1,18 @@
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
-import type { Workspace } from '../members/workspace.js';
-import { resumeHint, WizardError } from '../util/errors/errors.js';
-import { type AccessFacts, planFacts } from './desired/facts.js';
-import { roleRemovalEvents } from './desired/roles.js';
-import { openWritingSite } from './dir-writer.js';
-import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.js';
-import { readDeclaredAccessWith, recordDeclaredAccess } from './ever-declared.js';
-import { ensureIdentity } from './identity.js';
-import { findPasswordDifferences, updatePasswords } from './passwords.js';
-import { formatAccessSteps } from './step-lines.js';
-import { flattenPhases } from './steps.js';
-import type { AccessSite, AccessUpdate } from './sync.js';
-import { applyAccessUpdate, planAccessUpdate } from './sync.js';
+import type { Workspace } from '../members/workspace.ts';
+import { resumeHint, WizardError } from '../util/errors/errors.ts';
+import { type AccessFacts, planFacts } from './desired/facts.ts';
+import { roleRemovalEvents } from './desired/roles.ts';
+import { openWritingSite } from './dir-writer.ts';
+import { canEnableAuth, enableAuth, recordAdditions, settleAuth } from './enable-auth.ts';
+import { readDeclaredAccessWith, recordDeclaredAccess } from './ever-declared.ts';
+import { ensureIdentity } from './identity.ts';
+import { findPasswordDifferences, updatePasswords } from './passwords.ts';
+import { formatAccessSteps } from './step-lines.ts';
+import { flattenPhases } from './steps.ts';
+import type { AccessSite, AccessUpdate } from './sync.ts';
+import { applyAccessUpdate, planAccessUpdate } from './sync.ts';
 
 export interface BootstrapOptions {
   /**

@@ -2,13 +2,13 @@
 // was in effect before and after a command. `preview.ts` lists the result by user and role, and `difference.ts` by
 // what each user can do. The functions are pure.
 
-import { type EffectivePermissions, noPermissions, subtractPermissions } from '../members/client/permissions.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { parseExpiry, toPlanExpiry } from '../plan/until.js';
-import type { DesiredAccess } from './desired/desired.js';
-import { type AccessFacts, byName } from './desired/facts.js';
-import { groupByUser } from './history/grants.js';
-import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
+import { type EffectivePermissions, noPermissions, subtractPermissions } from '../members/client/permissions.ts';
+import { type Plan, rootUserAndRole } from '../plan/plan.ts';
+import { parseExpiry, toPlanExpiry } from '../plan/until.ts';
+import type { DesiredAccess } from './desired/desired.ts';
+import { type AccessFacts, byName } from './desired/facts.ts';
+import { groupByUser } from './history/grants.ts';
+import { effectiveRolePermissions, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.ts';
 
 /** A role that a user has. */
 export interface DatedRole {

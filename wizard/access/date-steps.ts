@@ -2,8 +2,8 @@
 // them. The function is pure.
 
 import { type EndDate, endDateRole } from '#cluster';
-import type { AccessPhase, AccessStep } from './steps.js';
-import type { UsersAndRoles } from './users-and-roles.js';
+import type { AccessPhase, AccessStep } from './steps.ts';
+import type { UsersAndRoles } from './users-and-roles.ts';
 
 const holds = ({ users }: UsersAndRoles, { user, role }: EndDate): boolean => users.get(user)?.includes(role) === true;
 

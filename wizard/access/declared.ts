@@ -2,18 +2,18 @@
 
 import { join } from 'node:path';
 import { PkiError, privateMode, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
-import { kitFiles } from '../dir/layout.js';
-import { generatePassword, readPassword } from '../dir/passwords.js';
-import { refuseGitPaths } from '../dir/secret-outputs.js';
-import { WizardError } from '../util/errors/errors.js';
-import { pluralize } from '../util/format.js';
-import type { AccessFacts } from './desired/facts.js';
-import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.js';
-import { previewAccess, type UserOrRoleChange } from './preview.js';
-import { interruptedRunError } from './reconcile.js';
-import { type AccessStep, flattenPhases } from './steps.js';
-import { type AccessSite, type AccessUpdate, applyAccessUpdate, planAccessUpdate } from './sync.js';
-import type { DeclaredAccess } from './users-and-roles.js';
+import { kitFiles } from '../dir/layout.ts';
+import { generatePassword, readPassword } from '../dir/passwords.ts';
+import { refuseGitPaths } from '../dir/secret-outputs.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { pluralize } from '../util/format.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { findPasswordDifferences, type PasswordDifference, toPasswordChanges } from './passwords.ts';
+import { previewAccess, type UserOrRoleChange } from './preview.ts';
+import { interruptedRunError } from './reconcile.ts';
+import { type AccessStep, flattenPhases } from './steps.ts';
+import { type AccessSite, type AccessUpdate, applyAccessUpdate, planAccessUpdate } from './sync.ts';
+import type { DeclaredAccess } from './users-and-roles.ts';
 
 interface CompareOptions {
   /** The cluster to compare. The plan that `site.read()` returns must be `declared`. */

@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { intervalOf, withTimeout } from '#cluster';
-import { readAdminTls } from '../members/client/client.js';
-import { fetchPage } from '../members/client/pages.js';
-import { clientUrl, type Plan } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { parseJson } from '../util/input.js';
-import { formatKeyInterval } from './format-keys.js';
+import { readAdminTls } from '../members/client/client.ts';
+import { fetchPage } from '../members/client/pages.ts';
+import { clientUrl, type Plan } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { parseJson } from '../util/input.ts';
+import { formatKeyInterval } from './format-keys.ts';
 
 const timeoutMs = 5_000;
 

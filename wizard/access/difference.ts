@@ -1,22 +1,22 @@
 // Lists a comparison of access by what each user can do, and words the result for the reports of commands.
 
-import type { Reporter } from '../dir/session.js';
+import type { Reporter } from '../dir/session.ts';
 import {
   type EffectivePermissions,
   intersectPermissions,
   noPermissions,
   subtractPermissions,
   unionPermissions,
-} from '../members/client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.js';
-import { formatNames, pluralize, quoteIfNeeded } from '../util/format.js';
-import { groupsOf } from '../util/groups.js';
-import type { AccessDifference } from './access-difference.js';
-import { accessInEffect, compareAccess, type DatedRole, type UserComparison } from './comparison.js';
-import type { AccessFacts } from './desired/facts.js';
-import { type RoleReport, reportAccess } from './desired/report.js';
-import { formatPermissionDifference } from './format-keys.js';
+} from '../members/client/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.ts';
+import { formatNames, pluralize, quoteIfNeeded } from '../util/format.ts';
+import { groupsOf } from '../util/groups.ts';
+import type { AccessDifference } from './access-difference.ts';
+import { accessInEffect, compareAccess, type DatedRole, type UserComparison } from './comparison.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { type RoleReport, reportAccess } from './desired/report.ts';
+import { formatPermissionDifference } from './format-keys.ts';
 
 export const newPasswordOf = (user: string): AccessDifference => ({ user, change: 'gains', access: 'a new password' });
 

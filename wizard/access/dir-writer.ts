@@ -4,26 +4,26 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { currentUsername } from '#pki';
-import { kitFiles } from '../dir/layout.js';
-import { readPassword } from '../dir/passwords.js';
-import type { Workspace } from '../members/workspace.js';
-import { enforcerOf } from '../plan/enforcer.js';
-import { type User, usersOf } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { type DirSiteOptions, openDirSite } from './dir-site.js';
-import { endPassedGrants } from './end-dates.js';
-import { recordDeletedRoles } from './ever-declared.js';
-import { unknownAuthor } from './history/events.js';
-import { openHistoryFile } from './history/file.js';
-import type { HistorySummary } from './history/log.js';
-import { unloggedPermissions } from './history/permissions.js';
-import { readAccess } from './live.js';
-import { updateHostCopies } from './migrations/host-copies.js';
-import { operatorOfDir } from './operator.js';
-import { keepsConnections } from './restarts/in-dir.js';
-import { oweInStore } from './restarts/in-store.js';
-import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.js';
+import { kitFiles } from '../dir/layout.ts';
+import { readPassword } from '../dir/passwords.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { enforcerOf } from '../plan/enforcer.ts';
+import { type User, usersOf } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { type DirSiteOptions, openDirSite } from './dir-site.ts';
+import { endPassedGrants } from './end-dates.ts';
+import { recordDeletedRoles } from './ever-declared.ts';
+import { unknownAuthor } from './history/events.ts';
+import { openHistoryFile } from './history/file.ts';
+import type { HistorySummary } from './history/log.ts';
+import { unloggedPermissions } from './history/permissions.ts';
+import { readAccess } from './live.ts';
+import { updateHostCopies } from './migrations/host-copies.ts';
+import { operatorOfDir } from './operator.ts';
+import { keepsConnections } from './restarts/in-dir.ts';
+import { oweInStore } from './restarts/in-store.ts';
+import { type AccessSite, type AccessUpdate, logEvents, syncAccess } from './sync.ts';
 
 export interface WritingSiteOptions extends Omit<DirSiteOptions, 'copies'> {
   /**

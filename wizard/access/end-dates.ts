@@ -9,10 +9,10 @@ import {
   parseEndDateRole,
   withTimeout,
 } from '#cluster';
-import { mapConcurrent } from '../util/concurrent.js';
-import { readAccess } from './live.js';
-import { oweInStore } from './restarts/in-store.js';
-import { findLostReads } from './restarts/lost-reads.js';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { readAccess } from './live.ts';
+import { oweInStore } from './restarts/in-store.ts';
+import { findLostReads } from './restarts/lost-reads.ts';
 
 /** A date is kept for this long after it has passed, in case a command is still about to grant its role. */
 const keptMs = 300_000;

@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import { StateSection } from '../dir/state.js';
-import { mergePermissionsByRange } from '../members/client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { accessTypes } from '../plan/values.js';
-import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.js';
+import { StateSection } from '../dir/state.ts';
+import { mergePermissionsByRange } from '../members/client/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { accessTypes } from '../plan/values.ts';
+import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from './users-and-roles.ts';
 
 // Records everything that the plan has ever granted. If the store grants more than the plan, this record shows whether
 // the access was removed from the plan or was granted directly in the store. Nothing is ever dropped from it, because

@@ -1,6 +1,6 @@
 import { keyFromLatin1, keysWithPrefix } from '#cluster';
 import type { Kit } from '#templates';
-import type { EffectivePermissions } from '../members/client/permissions.js';
+import type { EffectivePermissions } from '../members/client/permissions.ts';
 
 /** Returns an example of a key or prefix that these permissions allow reading, and that a user can type. */
 export function readableExample({ read }: EffectivePermissions): Kit['example'] {

@@ -1,21 +1,21 @@
 import { isUtf8 } from 'node:buffer';
 import { Document, isMap, type YAMLMap, type YAMLSeq } from 'yaml';
 import { keyFromLatin1, keyToLatin1 } from '#cluster';
-import type { Permission } from '../members/client/permissions.js';
-import { accessChecks } from '../plan/access-checks.js';
-import { checkDuplicateNames } from '../plan/member-checks.js';
-import { parsePlanSource } from '../plan/parse.js';
-import { extractPlanParts, parseValidItems } from '../plan/parts.js';
-import { type PlanPermission, prefixEnd } from '../plan/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { stringifyYaml } from '../plan/print.js';
-import { accessFileSchema, storeUserSchema } from '../plan/schema.js';
-import { readPlanSource, validateSource } from '../plan/source.js';
-import { toPlanExpiry } from '../plan/until.js';
-import type { PlanFinding } from '../util/errors/finding.js';
-import { formatKey } from './format-keys.js';
-import { groupByUser } from './history/grants.js';
-import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.js';
+import type { Permission } from '../members/client/permissions.ts';
+import { accessChecks } from '../plan/access-checks.ts';
+import { checkDuplicateNames } from '../plan/member-checks.ts';
+import { parsePlanSource } from '../plan/parse.ts';
+import { extractPlanParts, parseValidItems } from '../plan/parts.ts';
+import { type PlanPermission, prefixEnd } from '../plan/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { stringifyYaml } from '../plan/print.ts';
+import { accessFileSchema, storeUserSchema } from '../plan/schema.ts';
+import { readPlanSource, validateSource } from '../plan/source.ts';
+import { toPlanExpiry } from '../plan/until.ts';
+import type { PlanFinding } from '../util/errors/finding.ts';
+import { formatKey } from './format-keys.ts';
+import { groupByUser } from './history/grants.ts';
+import type { DeclaredAccess, UsersAndRoles } from './users-and-roles.ts';
 
 interface Exported {
   readonly declared: DeclaredAccess;

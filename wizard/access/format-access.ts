@@ -1,10 +1,10 @@
 // Describes what a plan gives its users, briefly enough for a summary or a table.
 
-import { fromPlanPermission, toEffectivePermissions } from '../members/client/permissions.js';
-import type { PlanPermission } from '../plan/permissions.js';
-import { type Plan, rootUserAndRole, type User } from '../plan/plan.js';
-import { formatEndDate, grantExpiry } from '../plan/until.js';
-import { formatPermissions } from './format-keys.js';
+import { fromPlanPermission, toEffectivePermissions } from '../members/client/permissions.ts';
+import type { PlanPermission } from '../plan/permissions.ts';
+import { type Plan, rootUserAndRole, type User } from '../plan/plan.ts';
+import { formatEndDate, grantExpiry } from '../plan/until.ts';
+import { formatPermissions } from './format-keys.ts';
 
 const verbs = { readwrite: 'read and write', read: 'read', write: 'write' };
 

@@ -7,9 +7,9 @@ import {
   keyToLatin1,
   subtractIntervals,
 } from '#cluster';
-import { type EffectivePermissions, everyKey } from '../members/client/permissions.js';
-import { prefixEnd } from '../plan/permissions.js';
-import { quoteIfNeeded } from '../util/format.js';
+import { type EffectivePermissions, everyKey } from '../members/client/permissions.ts';
+import { prefixEnd } from '../plan/permissions.ts';
+import { quoteIfNeeded } from '../util/format.ts';
 
 /** Prints a key as text, with escapes for invisible characters, or in hexadecimal if it is not UTF-8. */
 export function formatKey(key: string): string {

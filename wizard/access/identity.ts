@@ -7,9 +7,9 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient } from '#cluster';
-import type { Session } from '../dir/session.js';
-import { StateSection } from '../dir/state.js';
-import { identityPrefix } from '../plan/rules.js';
+import type { Session } from '../dir/session.ts';
+import { StateSection } from '../dir/state.ts';
+import { identityPrefix } from '../plan/rules.ts';
 
 export const isIdentityRole = (name: string): boolean => name.startsWith(identityPrefix);
 

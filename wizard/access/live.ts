@@ -1,9 +1,9 @@
 import { ClusterError, type EtcdClient, parseEndDateRole } from '#cluster';
-import { fromStoredPermission, type Permission } from '../members/client/permissions.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { isIdentityRole } from './identity.js';
-import { listPortalUserNames } from './records/people.js';
-import type { UsersAndRoles } from './users-and-roles.js';
+import { fromStoredPermission, type Permission } from '../members/client/permissions.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { isIdentityRole } from './identity.ts';
+import { listPortalUserNames } from './records/people.ts';
+import type { UsersAndRoles } from './users-and-roles.ts';
 
 /** Limits which users and roles are read, because each takes one request. By default, all are read. */
 export interface AccessQuery {

@@ -1,10 +1,10 @@
 import { coversIntervals, type Interval, type IntervalSet, subtractIntervals } from '#cluster';
-import { type EffectivePermissions, toEffectivePermissions } from '../members/client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { formatExactEndDate } from '../plan/until.js';
-import { formatKeyInterval } from './format-keys.js';
-import type { HistorySummary } from './history/log.js';
-import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../members/client/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { formatExactEndDate } from '../plan/until.ts';
+import { formatKeyInterval } from './format-keys.ts';
+import type { HistorySummary } from './history/log.ts';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.ts';
 
 /** How much of a range a user can access; `part` means some of its keys. */
 export type RangeCoverage = 'none' | 'part' | 'all';

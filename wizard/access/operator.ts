@@ -1,9 +1,9 @@
 // The operator is the user whom a command signs in as. Without the role root, they could neither finish a change of
 // access nor undo it.
 
-import { usesAdoptedFiles } from '../dir/admin-files.js';
-import { adoptedLogin } from '../dir/admin-login.js';
-import { WizardError } from '../util/errors/errors.js';
+import { usesAdoptedFiles } from '../dir/admin-files.ts';
+import { adoptedLogin } from '../dir/admin-login.ts';
+import { WizardError } from '../util/errors/errors.ts';
 
 /** Returns the user whose password a cluster was adopted with, as long as DIR has no certificate for root. */
 export const operatorOfDir = async (dir: string): Promise<string | undefined> =>

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { type AdminLogin, adoptedLogin, pendingLogin } from '../dir/admin-login.js';
-import { kitFiles } from '../dir/layout.js';
-import { recordPassword } from '../dir/password-record.js';
-import { generatePassword, readPassword } from '../dir/passwords.js';
-import { moveToRetired } from '../dir/set-aside.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import { beginWork } from '../util/errors/work.js';
-import { quoteIfNeeded } from '../util/format.js';
-import type { PasswordChanges } from './comparison.js';
-import { recreateUser } from './reconcile.js';
-import { oweInDirAt } from './restarts/in-dir.js';
-import type { DeclaredAccess } from './users-and-roles.js';
+import { type AdminLogin, adoptedLogin, pendingLogin } from '../dir/admin-login.ts';
+import { kitFiles } from '../dir/layout.ts';
+import { recordPassword } from '../dir/password-record.ts';
+import { generatePassword, readPassword } from '../dir/passwords.ts';
+import { moveToRetired } from '../dir/set-aside.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { beginWork } from '../util/errors/work.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import type { PasswordChanges } from './comparison.ts';
+import { recreateUser } from './reconcile.ts';
+import { oweInDirAt } from './restarts/in-dir.ts';
+import type { DeclaredAccess } from './users-and-roles.ts';
 
 // Compares the passwords in the store with those in the client kits. The store reveals neither passwords nor hashes, so
 // the comparison tries to sign in.

@@ -2,7 +2,7 @@
 // fields, so it misses a role that was renamed, or a permission that has moved to another role. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { MergeGuard } from '../dir/plan-draft.js';
+import type { MergeGuard } from '../dir/plan-draft.ts';
 import {
   coversPermissions,
   type EffectivePermissions,
@@ -12,10 +12,10 @@ import {
   subtractPermissions,
   toEffectivePermissions,
   unionPermissions,
-} from '../members/client/permissions.js';
-import { entryPath, isMapping } from '../plan/differences.js';
-import { roleSchema } from '../plan/schema.js';
-import { grantExpiry, parseExpiry } from '../plan/until.js';
+} from '../members/client/permissions.ts';
+import { entryPath, isMapping } from '../plan/differences.ts';
+import { roleSchema } from '../plan/schema.ts';
+import { grantExpiry, parseExpiry } from '../plan/until.ts';
 
 // The plan file may have mistakes, so it is read as plain values, and what can't be understood is left as it is.
 

@@ -1,12 +1,12 @@
 // Creates the history events that record changes to the permissions of roles.
 
 import { currentUsername } from '#pki';
-import { rootUserAndRole } from '../plan/plan.js';
-import type { AccessFacts } from './desired/facts.js';
-import { type NewAccessEvent, unknownAuthor } from './history/events.js';
-import { permissionEvent, unloggedPermissions } from './history/permissions.js';
-import { type AccessPhase, flattenPhases } from './steps.js';
-import type { UsersAndRoles } from './users-and-roles.js';
+import { rootUserAndRole } from '../plan/plan.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { type NewAccessEvent, unknownAuthor } from './history/events.ts';
+import { permissionEvent, unloggedPermissions } from './history/permissions.ts';
+import { type AccessPhase, flattenPhases } from './steps.ts';
+import type { UsersAndRoles } from './users-and-roles.ts';
 
 /**
  * Returns the roles whose permissions these steps change. It returns none while the history is still empty, because all

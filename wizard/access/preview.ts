@@ -1,7 +1,7 @@
 // Lists how the store's users and roles differ from the desired access. The functions are pure.
 
-import { formatExactEndDate } from '../plan/until.js';
-import { quoteIfNeeded } from '../util/format.js';
+import { formatExactEndDate } from '../plan/until.ts';
+import { quoteIfNeeded } from '../util/format.ts';
 import {
   type AccessComparison,
   accessAfter,
@@ -11,11 +11,11 @@ import {
   type PasswordChanges,
   type RoleComparison,
   type UserComparison,
-} from './comparison.js';
-import { type DesiredAccess, desiredAccess } from './desired/desired.js';
-import type { AccessFacts } from './desired/facts.js';
-import { hasEnded, isOfPortal } from './desired/user.js';
-import { formatPermissions } from './format-keys.js';
+} from './comparison.ts';
+import { type DesiredAccess, desiredAccess } from './desired/desired.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { hasEnded, isOfPortal } from './desired/user.ts';
+import { formatPermissions } from './format-keys.ts';
 
 /** How one role or user differs from the plan, as listed in the JSON output of `access plan`, `plan` and `status`. */
 export interface UserOrRoleChange {

@@ -1,13 +1,13 @@
 // Changes users, roles and permissions in the store to match the caller's target state.
 
 import { ClusterError, type ClusterErrorCode, type EtcdClient, hasServerResponded } from '#cluster';
-import { toStoredPermission } from '../members/client/permissions.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { resumeHint, WizardError } from '../util/errors/errors.js';
-import { resumeAfterFailureHint } from '../util/errors/store-hints.js';
-import { beginWork } from '../util/errors/work.js';
-import type { AccessPhase, AccessStep } from './steps.js';
-import { flattenPhases, planUserSteps } from './steps.js';
+import { toStoredPermission } from '../members/client/permissions.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { resumeHint, WizardError } from '../util/errors/errors.ts';
+import { resumeAfterFailureHint } from '../util/errors/store-hints.ts';
+import { beginWork } from '../util/errors/work.ts';
+import type { AccessPhase, AccessStep } from './steps.ts';
+import { flattenPhases, planUserSteps } from './steps.ts';
 
 type Auth = EtcdClient['auth'];
 

@@ -1,14 +1,14 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
-import { type EndDateFormat, formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.js';
-import { WizardError } from '../util/errors/errors.js';
-import { quoteIfNeeded } from '../util/format.js';
-import type { AccessFacts } from './desired/facts.js';
-import { type RoleReport, reportAccess } from './desired/report.js';
-import { hasEnded, isAfterRemoval } from './desired/user.js';
-import { formatPermissions } from './format-keys.js';
-import { type AccessSite, readAccessFacts } from './sync.js';
-import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
+import { type EndDateFormat, formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { type RoleReport, reportAccess } from './desired/report.ts';
+import { hasEnded, isAfterRemoval } from './desired/user.ts';
+import { formatPermissions } from './format-keys.ts';
+import { type AccessSite, readAccessFacts } from './sync.ts';
+import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.ts';
 
 export interface HeldRole extends RoleReport {
   /** The role's permissions as text, such as `readwrite prefix /app/`. */

@@ -3,11 +3,11 @@ import {
   type Permission,
   subtractPermissions,
   toEffectivePermissions,
-} from '../members/client/permissions.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { formatPermissions } from './format-keys.js';
-import type { AccessStep } from './steps.js';
-import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.js';
+} from '../members/client/permissions.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { formatPermissions } from './format-keys.ts';
+import type { AccessStep } from './steps.ts';
+import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.ts';
 
 const sameRange = (a: Permission, b: Permission): boolean => a.key === b.key && a.end === b.end;
 

@@ -8,9 +8,9 @@ import {
   toEffectivePermissions,
   unionPermissions,
   widened,
-} from '../members/client/permissions.js';
-import { type Access as Kind, rootUserAndRole } from '../plan/plan.js';
-import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
+} from '../members/client/permissions.ts';
+import { type Access as Kind, rootUserAndRole } from '../plan/plan.ts';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.ts';
 
 interface Membership {
   readonly user: string;

@@ -2,27 +2,27 @@
 // the portal and upkeep differ only in their `AccessSite`, and in the part of `desiredAccess` that they select.
 
 import type { EtcdClient } from '#cluster';
-import type { Permission } from '../members/client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { orderDateSteps } from './date-steps.js';
-import { setsEndDate } from './desired/dates.js';
-import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.js';
-import type { AccessFacts, SiteFacts } from './desired/facts.js';
-import type { AccessFilter } from './desired/filter.js';
-import { observedEvents } from './desired/observed.js';
-import { rolesOfNamedUsers } from './desired/roles.js';
-import { isOfPortal, type ResolvedUser } from './desired/user.js';
-import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.js';
-import { type HistorySummary, summarizeHistory } from './history/log.js';
-import { type AccessQuery, type EarlierAccess, readAccess } from './live.js';
-import { ownLockoutError } from './operator.js';
-import { permissionEventsAfter, permissionEventsBefore } from './permission-log.js';
-import { takeSteps } from './reconcile.js';
-import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.js';
-import type { EncryptedStore } from './records/sealed.js';
-import { findLostReads } from './restarts/lost-reads.js';
-import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from './steps.js';
+import type { Permission } from '../members/client/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { orderDateSteps } from './date-steps.ts';
+import { setsEndDate } from './desired/dates.ts';
+import { type DesiredAccess, desiredAccess, usersWithPendingDecisions } from './desired/desired.ts';
+import type { AccessFacts, SiteFacts } from './desired/facts.ts';
+import type { AccessFilter } from './desired/filter.ts';
+import { observedEvents } from './desired/observed.ts';
+import { rolesOfNamedUsers } from './desired/roles.ts';
+import { isOfPortal, type ResolvedUser } from './desired/user.ts';
+import { type AccessHistory, type NewAccessEvent, unknownAuthor } from './history/events.ts';
+import { type HistorySummary, summarizeHistory } from './history/log.ts';
+import { type AccessQuery, type EarlierAccess, readAccess } from './live.ts';
+import { ownLockoutError } from './operator.ts';
+import { permissionEventsAfter, permissionEventsBefore } from './permission-log.ts';
+import { takeSteps } from './reconcile.ts';
+import { type PortalUser, readPortalRecords, replacePortalRecord } from './records/people.ts';
+import type { EncryptedStore } from './records/sealed.ts';
+import { findLostReads } from './restarts/lost-reads.ts';
+import { type AccessPhase, type AccessStep, flattenPhases, orderSteps } from './steps.ts';
 
 /**
  * The place from which access is changed: DIR, the portal or a host. It supplies the facts known there, and records

@@ -10,9 +10,9 @@ import {
   everyKey,
   readFirstKey,
   readRolePermissions,
-} from '../members/client/permissions.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { formatKeyInterval, formatPermissions } from './format-keys.js';
+} from '../members/client/permissions.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { formatKeyInterval, formatPermissions } from './format-keys.ts';
 
 /** The result of one test of a client kit. */
 export interface KitCheck {

@@ -3,19 +3,19 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError } from '#cluster';
-import type { OwedRestart } from '../dir/owed-restarts.js';
-import { commandHolder, readRestartLock, replaceRestartLock } from '../members/client/restart-lock.js';
-import { WizardError } from '../util/errors/errors.js';
-import { formatNames } from '../util/format.js';
-import { describeEndedGrant, endPassedGrants, readEndDates } from './end-dates.js';
+import type { OwedRestart } from '../dir/owed-restarts.ts';
+import { commandHolder, readRestartLock, replaceRestartLock } from '../members/client/restart-lock.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { formatNames } from '../util/format.ts';
+import { describeEndedGrant, endPassedGrants, readEndDates } from './end-dates.ts';
 import {
   type ListedObservation,
   type SettledStore,
   type StoreSite,
   settleStoredRestarts,
-} from './restarts/in-store.js';
-import { formatHolders } from './restarts/messages.js';
-import { owingMembers } from './restarts/settle.js';
+} from './restarts/in-store.ts';
+import { formatHolders } from './restarts/messages.ts';
+import { owingMembers } from './restarts/settle.ts';
 
 /** Watches end within this time of their date, while all members are healthy. */
 export const closingTimeMs = 180_000;

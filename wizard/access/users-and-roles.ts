@@ -7,9 +7,9 @@ import {
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../members/client/permissions.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { activeRoles } from '../plan/until.js';
+} from '../members/client/permissions.ts';
+import { type Plan, rootUserAndRole } from '../plan/plan.ts';
+import { activeRoles } from '../plan/until.ts';
 
 /** Users, roles and permissions, of a running cluster or as declared in a plan. */
 export interface UsersAndRoles {

@@ -1,22 +1,22 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { authorityFiles, pathExists, readExistingKeyPair } from '#pki';
-import { withDirLedger } from '../dir/authority.js';
-import { kitFiles, pkiFolder } from '../dir/layout.js';
-import { connectAs, readAdminTls } from '../members/client/client.js';
-import type { Workspace } from '../members/workspace.js';
-import { type Member, rootUserAndRole, type User } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { quoteIfNeeded } from '../util/format.js';
-import type { AccessFacts } from './desired/facts.js';
-import { observeAccess } from './dir-site.js';
-import { formatPermissions } from './format-keys.js';
-import { type AccessPreview, formatRole, previewAccess } from './preview.js';
-import { noCertificate, tryAs } from './probes/admission.js';
-import { isDenial, probeTimeoutMs } from './probes/members.js';
-import { testDeniedRead } from './try-kit.js';
-import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.js';
+import { withDirLedger } from '../dir/authority.ts';
+import { kitFiles, pkiFolder } from '../dir/layout.ts';
+import { connectAs, readAdminTls } from '../members/client/client.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { type Member, rootUserAndRole, type User } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import type { AccessFacts } from './desired/facts.ts';
+import { observeAccess } from './dir-site.ts';
+import { formatPermissions } from './format-keys.ts';
+import { type AccessPreview, formatRole, previewAccess } from './preview.ts';
+import { noCertificate, tryAs } from './probes/admission.ts';
+import { isDenial, probeTimeoutMs } from './probes/members.ts';
+import { testDeniedRead } from './try-kit.ts';
+import { effectiveUserPermissions, type UsersAndRoles } from './users-and-roles.ts';
 
 /** Output lines about a cluster whose access was verified. */
 export interface AccessCheck {

@@ -3,16 +3,16 @@
 import { basename, join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { applicationGuide } from '#templates';
-import { controlPlaneFolder } from '../dir/control-plane.js';
-import { kitFiles, kitFolder } from '../dir/layout.js';
-import { type ApplicationUser, applications, applicationUsersOf, programName } from '../plan/applications.js';
-import { gatewayProfile } from '../plan/gateway-certificate.js';
-import { clientUrl, type Plan } from '../plan/plan.js';
-import { userValidity } from '../plan/validity.js';
-import { keyLayouts, permissionsOf, proposePrefix } from './application-prefix.js';
-import { prefixIn } from './application-settings.js';
-import { type SettingsArtifact, settingsText, withKitPassword } from './kinds/settings.js';
-import type { Artifact } from './kinds.js';
+import { controlPlaneFolder } from '../dir/control-plane.ts';
+import { kitFiles, kitFolder } from '../dir/layout.ts';
+import { type ApplicationUser, applications, applicationUsersOf, programName } from '../plan/applications.ts';
+import { gatewayProfile } from '../plan/gateway-certificate.ts';
+import { clientUrl, type Plan } from '../plan/plan.ts';
+import { userValidity } from '../plan/validity.ts';
+import { keyLayouts, permissionsOf, proposePrefix } from './application-prefix.ts';
+import { prefixIn } from './application-settings.ts';
+import { type SettingsArtifact, settingsText, withKitPassword } from './kinds/settings.ts';
+import type { Artifact } from './kinds.ts';
 
 type KitOwner = Pick<ApplicationUser, 'name' | 'application'>;
 

@@ -6,12 +6,12 @@ import {
   type EffectivePermissions,
   fromPlanPermission,
   toEffectivePermissions,
-} from '../members/client/permissions.js';
-import { type ApplicationName, type ApplicationUser, applications } from '../plan/applications.js';
-import type { PlanPermission } from '../plan/permissions.js';
-import { type Role, rootUserAndRole, type User } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
+} from '../members/client/permissions.ts';
+import { type ApplicationName, type ApplicationUser, applications } from '../plan/applications.ts';
+import type { PlanPermission } from '../plan/permissions.ts';
+import { type Role, rootUserAndRole, type User } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
 
 export interface KeyLayout {
   readonly access: 'read' | 'readwrite';

@@ -11,8 +11,8 @@ import {
   patroniSettings,
   traefikSettings,
 } from '#templates';
-import type { ApplicationName } from '../plan/applications.js';
-import { keyLayouts } from './application-prefix.js';
+import type { ApplicationName } from '../plan/applications.ts';
+import { keyLayouts } from './application-prefix.ts';
 
 const renderers: Readonly<Record<ApplicationName, typeof patroniSettings>> = {
   kubernetes: ({ endpoints, ca, certificate, key, prefix }) =>

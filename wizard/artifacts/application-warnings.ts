@@ -1,14 +1,14 @@
 // Reports the applications that a change of permissions has left without access to their keys.
 
 import { quoteShellIfNeeded } from '#templates';
-import { kitFolder } from '../dir/layout.js';
-import type { Session } from '../dir/session.js';
-import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.js';
-import type { Plan } from '../plan/plan.js';
-import { renderHint } from '../util/errors/hints.js';
-import { readKitPrefix } from './application-kit.js';
-import { accessVerb, effectOf, type KeyLayout, keyLayouts, permissionsOf, usablePart } from './application-prefix.js';
-import type { ApplyStep } from './apply.js';
+import { kitFolder } from '../dir/layout.ts';
+import type { Session } from '../dir/session.ts';
+import { type ApplicationUser, applications, applicationUsersOf } from '../plan/applications.ts';
+import type { Plan } from '../plan/plan.ts';
+import { renderHint } from '../util/errors/hints.ts';
+import { readKitPrefix } from './application-kit.ts';
+import { accessVerb, effectOf, type KeyLayout, keyLayouts, permissionsOf, usablePart } from './application-prefix.ts';
+import type { ApplyStep } from './apply.ts';
 
 interface PrefixNeed {
   readonly need: string;

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { modeOf, setMode } from '#pki';
-import { ignoresModes } from '../util/file-modes.js';
-import type { PkiState } from './reference.js';
-import type { ArtifactRunContext } from './run-context.js';
+import { ignoresModes } from '../util/file-modes.ts';
+import type { PkiState } from './reference.ts';
+import type { ArtifactRunContext } from './run-context.ts';
 
 // An artifact is a file or folder that a plan needs in DIR: enough to compare and to create it, without secrets. Its
 // `path` is relative to DIR. Each kind has a file in kinds/, and kinds.ts lists them.

@@ -1,7 +1,7 @@
-import { updateKubeadmFiles } from '../dir/control-plane.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Plan } from '../plan/plan.js';
-import { updateApplicationKits } from './application-kit.js';
+import { updateKubeadmFiles } from '../dir/control-plane.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Plan } from '../plan/plan.ts';
+import { updateApplicationKits } from './application-kit.ts';
 
 /**
  * Updates the files of DIR that are copies of its certificates and passwords. Call it with DIR's lock, after any of

@@ -1,11 +1,11 @@
 // A client kit that can't be read concerns only its user, so it stops no work for the others.
 
 import { PkiError } from '#pki';
-import { kitsFolder } from '../dir/layout.js';
-import type { Session } from '../dir/session.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
-import type { Artifact } from './kinds.js';
+import { kitsFolder } from '../dir/layout.ts';
+import type { Session } from '../dir/session.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
+import type { Artifact } from './kinds.ts';
 
 export interface DamagedKit {
   readonly user: string;

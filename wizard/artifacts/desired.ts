@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
 import { parseSubtree, type Subtree } from '#pki';
-import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.js';
-import { privateFolderMode, publicFolderMode } from './artifact.js';
-import type { AuthorityArtifact } from './kinds/authority.js';
-import { type Artifact, phaseOf } from './kinds.js';
-import { kitArtifacts } from './kit.js';
-import { memberAltNames, memberArtifacts } from './members.js';
-import { portalArtifacts } from './portal.js';
+import { kitFiles, kitsFolder, membersFolder, pkiFolder, runFolder } from '../dir/layout.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { defaultIntermediateDays, kitUsersOf, type Plan } from '../plan/plan.ts';
+import { privateFolderMode, publicFolderMode } from './artifact.ts';
+import type { AuthorityArtifact } from './kinds/authority.ts';
+import { type Artifact, phaseOf } from './kinds.ts';
+import { kitArtifacts } from './kit.ts';
+import { memberAltNames, memberArtifacts } from './members.ts';
+import { portalArtifacts } from './portal.ts';
 
 /** The name constraints of the CA: members' names and addresses, and those that the plan adds. */
 function permittedOf(plan: Plan): readonly Subtree[] | undefined {

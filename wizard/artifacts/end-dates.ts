@@ -2,18 +2,18 @@
 
 import { join } from 'node:path';
 import { authorityFiles, pathExists, stateOf } from '#pki';
-import { openHistoryFile } from '../access/history/file.js';
-import { activeGrants } from '../access/history/grants.js';
-import { readRecord } from '../dir/applied-plan.js';
-import { withDirLedgers } from '../dir/authority.js';
-import { pkiFolder } from '../dir/layout.js';
-import { readAppliedPlan } from '../dir/plan-store.js';
-import { enforcerOf, roleEnds } from '../plan/enforcer.js';
-import type { Plan, User } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { NextStep } from '../util/errors/hints.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { importCaHint, needsCaImport } from './missing-ca.js';
+import { openHistoryFile } from '../access/history/file.ts';
+import { activeGrants } from '../access/history/grants.ts';
+import { readRecord } from '../dir/applied-plan.ts';
+import { withDirLedgers } from '../dir/authority.ts';
+import { pkiFolder } from '../dir/layout.ts';
+import { readAppliedPlan } from '../dir/plan-store.ts';
+import { enforcerOf, roleEnds } from '../plan/enforcer.ts';
+import type { Plan, User } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { NextStep } from '../util/errors/hints.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { importCaHint, needsCaImport } from './missing-ca.ts';
 
 export interface UnenforcedDate {
   readonly user: string;

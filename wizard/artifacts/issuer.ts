@@ -12,9 +12,9 @@ import {
   readCertificates,
   stateOf,
 } from '#pki';
-import { issuedFolder, pkiFolder } from '../dir/layout.js';
-import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../dir/rotation-stage.js';
-import type { ArtifactRunContext } from './run-context.js';
+import { issuedFolder, pkiFolder } from '../dir/layout.ts';
+import { hasCaMarker, outgoingCaFolders, rotationReplacesKeys, serverCaFolder } from '../dir/rotation-stage.ts';
+import type { ArtifactRunContext } from './run-context.ts';
 
 // Which CA signs a certificate during a rotation, and whether its key is kept.
 

@@ -1,12 +1,12 @@
-import { type ArtifactHandler, type ArtifactKind, createHandler } from './artifact.js';
-import { accessKind } from './kinds/access.js';
-import { authorityKind } from './kinds/authority.js';
-import { certificateKind, keyPairKind } from './kinds/certificate.js';
-import { clientAuthorityKind } from './kinds/client-authority.js';
-import { copyKind } from './kinds/copy.js';
-import { crlKind, fileKind, folderKind, passwordKind, trustBundleKind } from './kinds/files.js';
-import { settingsKind } from './kinds/settings.js';
-import { surplusKind } from './kinds/surplus.js';
+import { type ArtifactHandler, type ArtifactKind, createHandler } from './artifact.ts';
+import { accessKind } from './kinds/access.ts';
+import { authorityKind } from './kinds/authority.ts';
+import { certificateKind, keyPairKind } from './kinds/certificate.ts';
+import { clientAuthorityKind } from './kinds/client-authority.ts';
+import { copyKind } from './kinds/copy.ts';
+import { crlKind, fileKind, folderKind, passwordKind, trustBundleKind } from './kinds/files.ts';
+import { settingsKind } from './kinds/settings.ts';
+import { surplusKind } from './kinds/surplus.ts';
 
 /** All kinds of artifacts, by the field `kind`. A new one is a file in kinds/ and an entry here. */
 const kinds = {

@@ -1,7 +1,7 @@
 // Lets a NAME.env with absolute paths find the folder to which its kit was copied.
 
 import { quoteShellIfNeeded } from '#templates/shell';
-import { kitCheck } from './kit-location.js';
+import { kitCheck } from './kit-location.ts';
 
 /** Without the file's own folder, the working directory counts only if the original kit can't be read. */
 function relocation(user: string): string {

@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import { isMlDsa, privateMode } from '#pki';
 import { type Kit, kitEnvironment, kitLoginLine, kitReadme, markdownCode } from '#templates';
-import { readableExample } from '../access/example.js';
-import { kitFiles, kitFolder } from '../dir/layout.js';
-import { fromPlanPermission, toEffectivePermissions } from '../members/client/permissions.js';
-import { hasApplication } from '../plan/applications.js';
-import type { PlanPermission } from '../plan/permissions.js';
-import { clientUrl, type Plan, rolesOfUser, rootUserAndRole, type User } from '../plan/plan.js';
-import { userValidity } from '../plan/validity.js';
-import { applicationArtifacts, applicationReadme } from './application-kit.js';
-import { privateFolderMode } from './artifact.js';
-import type { Artifact } from './kinds.js';
-import { addRelocation } from './kit-relocation.js';
+import { readableExample } from '../access/example.ts';
+import { kitFiles, kitFolder } from '../dir/layout.ts';
+import { fromPlanPermission, toEffectivePermissions } from '../members/client/permissions.ts';
+import { hasApplication } from '../plan/applications.ts';
+import type { PlanPermission } from '../plan/permissions.ts';
+import { clientUrl, type Plan, rolesOfUser, rootUserAndRole, type User } from '../plan/plan.ts';
+import { userValidity } from '../plan/validity.ts';
+import { applicationArtifacts, applicationReadme } from './application-kit.ts';
+import { privateFolderMode } from './artifact.ts';
+import type { Artifact } from './kinds.ts';
+import { addRelocation } from './kit-relocation.ts';
 
 // The client kit of a user: a folder with certificate, key, CA certificate, settings and README.
 

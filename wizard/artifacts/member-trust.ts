@@ -9,12 +9,12 @@ import {
   readBytes,
   toTrustAnchorPem,
 } from '#pki';
-import { maxCrlBytes, pkiFolder } from '../dir/layout.js';
-import { outgoingCaFolders } from '../dir/rotation-stage.js';
-import { anchorOf, isKept, listedCas, listedMarker, type MemberTrust } from '../dir/trusted-cas.js';
-import { enginesByName } from '../members/engine/engines.js';
-import type { EngineName } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
+import { maxCrlBytes, pkiFolder } from '../dir/layout.ts';
+import { outgoingCaFolders } from '../dir/rotation-stage.ts';
+import { anchorOf, isKept, listedCas, listedMarker, type MemberTrust } from '../dir/trusted-cas.ts';
+import { enginesByName } from '../members/engine/engines.ts';
+import type { EngineName } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
 
 // The revocation lists of members. During a rotation, the list of each CA has the revoked serial numbers of all CAs.
 // etcd reads one list and compares only serial numbers (checkCRL in its client/pkg/transport). The included store

@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { isAdopted } from '../dir/adoption.js';
-import { oldPkiFolder, pkiFolder } from '../dir/layout.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Workspace } from '../members/workspace.js';
-import type { Plan } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
+import { isAdopted } from '../dir/adoption.ts';
+import { oldPkiFolder, pkiFolder } from '../dir/layout.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Workspace } from '../members/workspace.ts';
+import type { Plan } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
 
 /** Whether DIR has no CA, and may not create one. Commands that issue no certificates still work. */
 export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {

@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { readTextIfPresent, replaceFile } from '#pki';
-import { kitFiles } from '../dir/layout.js';
-import { type Plan, rootUserAndRole } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { desiredArtifacts } from './desired.js';
+import { kitFiles } from '../dir/layout.ts';
+import { type Plan, rootUserAndRole } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { desiredArtifacts } from './desired.ts';
 
 /** Files that differ from the plan only because DIR was moved: they contain its previous path. */
 interface OfBefore {

@@ -1,16 +1,16 @@
 import { join, relative } from 'node:path';
 import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
-import { memberTree, portalFiles, portalFolder, providerCaFile } from '../dir/layout.js';
-import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../members/runtime/host-layout.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Plan, PortalSettings } from '../plan/plan.js';
-import { clientUrl } from '../plan/plan.js';
-import { listenAddressOf } from '../plan/portal-listen.js';
-import { machineValidity } from '../plan/validity.js';
-import { privateFolderMode } from './artifact.js';
-import type { CopiedKeyPair } from './kinds/copy.js';
-import type { Artifact } from './kinds.js';
+import { memberTree, portalFiles, portalFolder, providerCaFile } from '../dir/layout.ts';
+import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../members/runtime/host-layout.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Plan, PortalSettings } from '../plan/plan.ts';
+import { clientUrl } from '../plan/plan.ts';
+import { listenAddressOf } from '../plan/portal-listen.ts';
+import { machineValidity } from '../plan/validity.ts';
+import { privateFolderMode } from './artifact.ts';
+import type { CopiedKeyPair } from './kinds/copy.ts';
+import type { Artifact } from './kinds.ts';
 
 /** What the portal knows of the plan: portal.json. */
 export interface PortalFile extends PortalSettings {

@@ -10,8 +10,8 @@ import {
   readBytes,
   readRevocationList,
 } from '#pki';
-import { readChains } from '../dir/authority-history.js';
-import { crlFileName, maxCrlBytes, pkiFolder } from '../dir/layout.js';
+import { readChains } from '../dir/authority-history.ts';
+import { crlFileName, maxCrlBytes, pkiFolder } from '../dir/layout.ts';
 import {
   outgoingCaFolders,
   readAdoptedServerCas,
@@ -19,9 +19,9 @@ import {
   rotationReplacesKeys,
   serverCaFolder,
   trustedCaFolders,
-} from '../dir/rotation-stage.js';
-import type { EngineName } from '../plan/plan.js';
-import { readMemberCrl } from './member-trust.js';
+} from '../dir/rotation-stage.ts';
+import type { EngineName } from '../plan/plan.ts';
+import { readMemberCrl } from './member-trust.ts';
 
 /** What artifacts are compared with, beside the plan. */
 export interface PkiState {

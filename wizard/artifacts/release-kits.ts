@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { isFolder } from '#pki';
-import { kitFolder } from '../dir/layout.js';
-import type { Workspace } from '../members/workspace.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { type ApplyStep, applyArtifacts } from './apply.js';
-import { findUnissuedKits } from './withheld-kits.js';
+import { kitFolder } from '../dir/layout.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { type ApplyStep, applyArtifacts } from './apply.ts';
+import { findUnissuedKits } from './withheld-kits.ts';
 
 /**
  * Completes the kits that have waited for auth, if they no longer have to. A kit whose folder was moved away is not one

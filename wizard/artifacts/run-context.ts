@@ -1,9 +1,9 @@
 import type { Authority } from '#pki';
-import { openDirAuthority, type PassphraseSource } from '../dir/authority.js';
-import { pkiFolder } from '../dir/layout.js';
-import { readTrustBundle, serverCaFolder } from '../dir/rotation-stage.js';
-import type { Session } from '../dir/session.js';
-import type { Plan } from '../plan/plan.js';
+import { openDirAuthority, type PassphraseSource } from '../dir/authority.ts';
+import { pkiFolder } from '../dir/layout.ts';
+import { readTrustBundle, serverCaFolder } from '../dir/rotation-stage.ts';
+import type { Session } from '../dir/session.ts';
+import type { Plan } from '../plan/plan.ts';
 
 /** What the steps of one run share. */
 export class ArtifactRunContext {

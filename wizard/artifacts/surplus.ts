@@ -8,18 +8,18 @@ import {
   membersFolder,
   memberTree,
   portalFolder,
-} from '../dir/layout.js';
-import { readMemberPid } from '../dir/pid-files.js';
-import { applicationNames, applications } from '../plan/applications.js';
-import { kitUsersOf, type Member, type Plan, usersOf } from '../plan/plan.js';
-import { engineNames, runModes } from '../plan/values.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { applicationFiles } from './application-kit.js';
-import type { SurplusArtifact } from './kinds/surplus.js';
-import type { Artifact } from './kinds.js';
-import { memberArtifacts } from './members.js';
-import { portalUnitFile } from './portal.js';
+} from '../dir/layout.ts';
+import { readMemberPid } from '../dir/pid-files.ts';
+import { applicationNames, applications } from '../plan/applications.ts';
+import { kitUsersOf, type Member, type Plan, usersOf } from '../plan/plan.ts';
+import { engineNames, runModes } from '../plan/values.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { applicationFiles } from './application-kit.ts';
+import type { SurplusArtifact } from './kinds/surplus.ts';
+import type { Artifact } from './kinds.ts';
+import { memberArtifacts } from './members.ts';
+import { portalUnitFile } from './portal.ts';
 
 /** A file or folder that an earlier plan may have needed. */
 interface Candidate extends Omit<SurplusArtifact, 'kind'> {

@@ -1,6 +1,6 @@
 import { structuredPatch } from 'diff';
-import { memoizeRecent } from '../util/cached.js';
-import { escapeInvisible } from '../util/format.js';
+import { memoizeRecent } from '../util/cached.ts';
+import { escapeInvisible } from '../util/format.ts';
 
 const contextLines = 1;
 /** Texts that differ more than this get no diff. */

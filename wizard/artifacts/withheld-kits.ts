@@ -4,21 +4,21 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { pathExists } from '#pki';
-import { hasAdminFiles } from '../dir/admin-files.js';
-import { expectsAuth, startsWithAuth } from '../dir/auth-state.js';
-import { isRunRecorded } from '../dir/has-run.js';
-import { kitFiles, kitFolder } from '../dir/layout.js';
-import { isUnavailable, withRootClient } from '../members/client/client.js';
-import { responseTimeoutMs } from '../members/client/health.js';
-import type { Workspace } from '../members/workspace.js';
-import { certificateLimit } from '../plan/enforcer.js';
-import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../plan/plan.js';
-import { grantExpiry } from '../plan/until.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { NextStep } from '../util/errors/hints.js';
-import { formatNames } from '../util/format.js';
-import type { Artifact } from './kinds.js';
+import { hasAdminFiles } from '../dir/admin-files.ts';
+import { expectsAuth, startsWithAuth } from '../dir/auth-state.ts';
+import { isRunRecorded } from '../dir/has-run.ts';
+import { kitFiles, kitFolder } from '../dir/layout.ts';
+import { isUnavailable, withRootClient } from '../members/client/client.ts';
+import { responseTimeoutMs } from '../members/client/health.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { certificateLimit } from '../plan/enforcer.ts';
+import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../plan/plan.ts';
+import { grantExpiry } from '../plan/until.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { NextStep } from '../util/errors/hints.ts';
+import { formatNames } from '../util/format.ts';
+import type { Artifact } from './kinds.ts';
 
 /** Whether the user would have more access without auth. The role root limits only by an end date that the store keeps. */
 export const isLimited = (plan: Plan, user: User): boolean =>

@@ -1,10 +1,10 @@
 import { profileName, resolveProfile } from '#pki';
-import { askWhetherAuthIsOn, authDisabledError, isLimited } from '../artifacts/withheld-kits.js';
-import { expectsAuth } from '../dir/auth-state.js';
-import type { Workspace } from '../members/workspace.js';
-import { usersOf } from '../plan/plan.js';
-import type { AdHocIssueRequest } from './issue-one.js';
-import { kubeadmProfiles } from './kubeadm-profiles.js';
+import { askWhetherAuthIsOn, authDisabledError, isLimited } from '../artifacts/withheld-kits.ts';
+import { expectsAuth } from '../dir/auth-state.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { usersOf } from '../plan/plan.ts';
+import type { AdHocIssueRequest } from './issue-one.ts';
+import { kubeadmProfiles } from './kubeadm-profiles.ts';
 
 /** These clients belong to the cluster's operation, and are also used with an etcd that never has auth. */
 const infrastructureProfiles: readonly string[] = [...Object.values(kubeadmProfiles), 'metrics-client'];

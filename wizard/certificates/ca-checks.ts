@@ -20,22 +20,22 @@ import {
   permitsName,
   rootOf,
 } from '#pki';
-import { desiredArtifacts } from '../artifacts/desired.js';
-import { kitCredentials } from '../artifacts/kit.js';
-import { implicitAltNames } from '../artifacts/members.js';
-import { isAdopted } from '../dir/adoption.js';
-import { withDirLedger } from '../dir/authority.js';
-import { readKnownChains } from '../dir/authority-history.js';
-import { pkiFolder } from '../dir/layout.js';
-import { tlsHandshake } from '../members/client/handshake.js';
-import { engineFor } from '../members/engine/engines.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import { invitedUsersOf, kitUsersOf, type Plan } from '../plan/plan.js';
-import { defaultPki } from '../plan/values.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { pluralize } from '../util/format.js';
+import { desiredArtifacts } from '../artifacts/desired.ts';
+import { kitCredentials } from '../artifacts/kit.ts';
+import { implicitAltNames } from '../artifacts/members.ts';
+import { isAdopted } from '../dir/adoption.ts';
+import { withDirLedger } from '../dir/authority.ts';
+import { readKnownChains } from '../dir/authority-history.ts';
+import { pkiFolder } from '../dir/layout.ts';
+import { tlsHandshake } from '../members/client/handshake.ts';
+import { engineFor } from '../members/engine/engines.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { invitedUsersOf, kitUsersOf, type Plan } from '../plan/plan.ts';
+import { defaultPki } from '../plan/values.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { pluralize } from '../util/format.ts';
 
 /** Returns the plan with `pki.peerDomain` if the CA forbids the default name of peers; otherwise the same object. */
 export function withNeededPeerDomain(plan: Plan, chain: AuthorityChain): Plan {

@@ -24,26 +24,26 @@ import {
   validateAuthorityChain,
   withOwnCertificateFirst,
 } from '#pki';
-import { authorityArtifact } from '../artifacts/desired.js';
-import { isAdopted, recordIfNotAdopted } from '../dir/adoption.js';
-import { protectFromGit } from '../dir/gitignore.js';
-import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.js';
-import { withLock } from '../dir/lock.js';
-import { editPlan } from '../dir/plan-write.js';
-import { listCaFolders } from '../dir/rotation-stage.js';
-import type { Session } from '../dir/session.js';
-import { withPeerDomain } from '../plan/edit-text.js';
-import type { Plan } from '../plan/plan.js';
-import { maxCommonNameLength } from '../plan/rules.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
+import { authorityArtifact } from '../artifacts/desired.ts';
+import { isAdopted, recordIfNotAdopted } from '../dir/adoption.ts';
+import { protectFromGit } from '../dir/gitignore.ts';
+import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.ts';
+import { withLock } from '../dir/lock.ts';
+import { editPlan } from '../dir/plan-write.ts';
+import { listCaFolders } from '../dir/rotation-stage.ts';
+import type { Session } from '../dir/session.ts';
+import { withPeerDomain } from '../plan/edit-text.ts';
+import type { Plan } from '../plan/plan.ts';
+import { maxCommonNameLength } from '../plan/rules.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
 import {
   findLiveConflicts,
   findPlanConflicts,
   omittedNameNotes,
   requireSuccessor,
   withNeededPeerDomain,
-} from './ca-checks.js';
+} from './ca-checks.ts';
 
 type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
 

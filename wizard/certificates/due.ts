@@ -1,8 +1,8 @@
 // An entry of the inventory, and the rule for what is due. Pure.
 
 import { type Certificate, dayMs, earlyRenewalTime, renewalTime } from '#pki';
-import type { Member } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
+import type { Member } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
 
 export type EntryKind =
   | 'ca'

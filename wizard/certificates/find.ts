@@ -7,9 +7,9 @@ import {
   parseSerial,
   stateOf,
 } from '#pki';
-import { certificateOwner, gatewayQuery } from '../plan/gateway-certificate.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
+import { certificateOwner, gatewayQuery } from '../plan/gateway-certificate.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
 
 /**
  * The matching entries of all ledgers, in order. Certificates of the portal may be in several, and are returned once.

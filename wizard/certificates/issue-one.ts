@@ -11,11 +11,11 @@ import {
   pathExists,
   writeNewCertificate,
 } from '#pki';
-import { confusableSkeleton } from '../plan/look-alikes.js';
-import { type Plan, usersOf } from '../plan/plan.js';
-import { userNameRule } from '../plan/rules.js';
-import type { Finding } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
+import { confusableSkeleton } from '../plan/look-alikes.ts';
+import { type Plan, usersOf } from '../plan/plan.ts';
+import { userNameRule } from '../plan/rules.ts';
+import type { Finding } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
 
 /** A certificate to issue. */
 export interface AdHocIssueRequest {

@@ -16,21 +16,21 @@ import {
   readCertificates as readPemCertificates,
   resolveProfile,
 } from '#pki';
-import { desiredArtifacts } from '../artifacts/desired.js';
-import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.js';
-import { kitCredentials } from '../artifacts/kit.js';
-import { withoutWithheldKits } from '../artifacts/withheld-kits.js';
-import { withDirLedgers } from '../dir/authority.js';
-import { issuedFolder, pkiFolder } from '../dir/layout.js';
-import { kitUsersOf, type Plan } from '../plan/plan.js';
-import { findProfile } from '../plan/profiles.js';
-import { isLongLivedProfile, lastsUntilEndDate, untilCaExpires } from '../plan/validity.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import { didYouMean } from '../util/nearest.js';
-import { needsRenewal, type RenewalState, standingOf } from './due.js';
-import { plannedCertificates } from './planned.js';
-import { toSafeFileName } from './typed-names.js';
+import { desiredArtifacts } from '../artifacts/desired.ts';
+import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/certificate.ts';
+import { kitCredentials } from '../artifacts/kit.ts';
+import { withoutWithheldKits } from '../artifacts/withheld-kits.ts';
+import { withDirLedgers } from '../dir/authority.ts';
+import { issuedFolder, pkiFolder } from '../dir/layout.ts';
+import { kitUsersOf, type Plan } from '../plan/plan.ts';
+import { findProfile } from '../plan/profiles.ts';
+import { isLongLivedProfile, lastsUntilEndDate, untilCaExpires } from '../plan/validity.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { didYouMean } from '../util/nearest.ts';
+import { needsRenewal, type RenewalState, standingOf } from './due.ts';
+import { plannedCertificates } from './planned.ts';
+import { toSafeFileName } from './typed-names.ts';
 
 /** A certificate of the plan, which may be missing in DIR, or one that `cert issue` created there. */
 export interface CertificateRef {

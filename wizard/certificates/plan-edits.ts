@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import { authorityState, canSignAuthorities, certificatesOf, permitsName, requireValidAuthority } from '#pki';
-import { pkiFolder } from '../dir/layout.js';
-import type { Plan } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { findPlanConflicts } from './ca-checks.js';
+import { pkiFolder } from '../dir/layout.ts';
+import type { Plan } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { findPlanConflicts } from './ca-checks.ts';
 
 /**
  * Call before a changed plan is written. Conflicts that the plan in DIR already has do not count.

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { BundlePaths } from '#pki';
-import { applicationFiles } from '../artifacts/application-kit.js';
-import { kitFiles, memberFiles, memberFolder, upkeepFiles } from '../dir/layout.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import { isGatewayUser } from '../plan/applications.js';
-import { hasHostUpkeep, kitUsersOf, type Plan, rootUserAndRole } from '../plan/plan.js';
+import { applicationFiles } from '../artifacts/application-kit.ts';
+import { kitFiles, memberFiles, memberFolder, upkeepFiles } from '../dir/layout.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { isGatewayUser } from '../plan/applications.ts';
+import { hasHostUpkeep, kitUsersOf, type Plan, rootUserAndRole } from '../plan/plan.ts';
 
 /** A certificate that the plan asks for, with its files in DIR. */
 interface Planned extends BundlePaths {

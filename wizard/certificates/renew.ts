@@ -12,22 +12,22 @@ import {
   replaceKeyPair,
   resolveProfile,
 } from '#pki';
-import { isRevokedKey, openIssuer } from '../artifacts/issuer.js';
-import type { KeyPairArtifact } from '../artifacts/kinds/certificate.js';
-import { handlerOf } from '../artifacts/kinds.js';
-import { ArtifactRunContext } from '../artifacts/run-context.js';
-import { withDirLedger, withDirLedgers } from '../dir/authority.js';
-import { readKnownChains } from '../dir/authority-history.js';
-import { requireRevocationRecords } from '../dir/compromised-keys.js';
-import { issuedFolder, membersFolder } from '../dir/layout.js';
-import { takeLock } from '../dir/lock.js';
-import type { Session } from '../dir/session.js';
-import { requirePeerNameKept } from '../members/runtime/peer-domain.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { beginWork } from '../util/errors/work.js';
-import type { ManagedCertificate } from './managed.js';
+import { isRevokedKey, openIssuer } from '../artifacts/issuer.ts';
+import type { KeyPairArtifact } from '../artifacts/kinds/certificate.ts';
+import { handlerOf } from '../artifacts/kinds.ts';
+import { ArtifactRunContext } from '../artifacts/run-context.ts';
+import { withDirLedger, withDirLedgers } from '../dir/authority.ts';
+import { readKnownChains } from '../dir/authority-history.ts';
+import { requireRevocationRecords } from '../dir/compromised-keys.ts';
+import { issuedFolder, membersFolder } from '../dir/layout.ts';
+import { takeLock } from '../dir/lock.ts';
+import type { Session } from '../dir/session.ts';
+import { requirePeerNameKept } from '../members/runtime/peer-domain.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { beginWork } from '../util/errors/work.ts';
+import type { ManagedCertificate } from './managed.ts';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
   readonly held: readonly ManagedCertificate[];

@@ -10,20 +10,20 @@ import {
   renewRevocationList,
   stateOf,
 } from '#pki';
-import { copyCrl } from '../artifacts/kinds/files.js';
-import { readMemberCrl } from '../artifacts/member-trust.js';
-import { digestIfPresent, digestOf } from '../artifacts/reference.js';
-import { type AuthorityContext, openDirAuthority } from '../dir/authority.js';
-import { readCompromisedKeys } from '../dir/compromised-keys.js';
-import { withLock } from '../dir/lock.js';
-import { finishCaSwap, listCaFolders } from '../dir/rotation-stage.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Plan } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { Finding } from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import { beginWork } from '../util/errors/work.js';
-import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.js';
+import { copyCrl } from '../artifacts/kinds/files.ts';
+import { readMemberCrl } from '../artifacts/member-trust.ts';
+import { digestIfPresent, digestOf } from '../artifacts/reference.ts';
+import { type AuthorityContext, openDirAuthority } from '../dir/authority.ts';
+import { readCompromisedKeys } from '../dir/compromised-keys.ts';
+import { withLock } from '../dir/lock.ts';
+import { finishCaSwap, listCaFolders } from '../dir/rotation-stage.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Plan } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { Finding } from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import { beginWork } from '../util/errors/work.ts';
+import { entryForEarlierSerial, findCertificatePem, findLedgerEntries, selectFromLedgers } from './find.ts';
 
 /** A member's copy of the revocation list. */
 export interface MemberCrlCopy {

@@ -8,15 +8,15 @@ import {
   peerName,
   resolveProfile,
 } from '#pki';
-import { implicitAltNames, memberAltNames } from '../artifacts/members.js';
-import { hasCluster, type Plan, usersOf } from '../plan/plan.js';
-import { findProfile, profileNames } from '../plan/profiles.js';
-import { isLongLivedProfile, type PlannedValidity, untilCaExpires } from '../plan/validity.js';
-import type { Finding } from '../util/errors/finding.js';
-import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../util/errors/usage.js';
-import type { AdHocIssueRequest } from './issue-one.js';
-import { type CertificateHolder, checkHolderName } from './issue-one.js';
-import { parseAltNames, toSafeFileName } from './typed-names.js';
+import { implicitAltNames, memberAltNames } from '../artifacts/members.ts';
+import { hasCluster, type Plan, usersOf } from '../plan/plan.ts';
+import { findProfile, profileNames } from '../plan/profiles.ts';
+import { isLongLivedProfile, type PlannedValidity, untilCaExpires } from '../plan/validity.ts';
+import type { Finding } from '../util/errors/finding.ts';
+import { unknownChoiceFinding, usageErrorFromFindings, validateNumberFlag } from '../util/errors/usage.ts';
+import type { AdHocIssueRequest } from './issue-one.ts';
+import { type CertificateHolder, checkHolderName } from './issue-one.ts';
+import { parseAltNames, toSafeFileName } from './typed-names.ts';
 
 /** The unvalidated arguments of `cert issue`. */
 export interface IssueArguments {

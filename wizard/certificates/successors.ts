@@ -1,12 +1,12 @@
 // A renewal leaves the previous certificate valid, so the ledger alone does not tell which one is current.
 
 import { haveSameKey, type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { withDirLedgers } from '../dir/authority.js';
-import { certificateOwner } from '../plan/gateway-certificate.js';
-import type { Plan } from '../plan/plan.js';
-import { findCertificatePem, selectFromLedgers } from './find.js';
-import { isSuccessor } from './inventory/ledger.js';
-import { listCertificates, readCertificates } from './managed.js';
+import { withDirLedgers } from '../dir/authority.ts';
+import { certificateOwner } from '../plan/gateway-certificate.ts';
+import type { Plan } from '../plan/plan.ts';
+import { findCertificatePem, selectFromLedgers } from './find.ts';
+import { isSuccessor } from './inventory/ledger.ts';
+import { listCertificates, readCertificates } from './managed.ts';
 
 /** Limits the work for a name with many certificates. */
 const maxCompared = 20;

@@ -2,9 +2,9 @@
 
 import * as z from 'zod';
 import { dayMs, type LedgerEntry } from '#pki';
-import { type Member, type Plan, peerUrl } from '../plan/plan.js';
-import { memberSchema } from '../plan/schema.js';
-import { StateSection } from './state.js';
+import { type Member, type Plan, peerUrl } from '../plan/plan.ts';
+import { memberSchema } from '../plan/schema.ts';
+import { StateSection } from './state.ts';
 
 /** How long an abandoned host is watched. After that, its address probably belongs to another machine. */
 const watchedDays = 30;

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { rootUserAndRole } from '../plan/plan.js';
-import { adoptedFolder, kitFiles, pkiFolder } from './layout.js';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { adoptedFolder, kitFiles, pkiFolder } from './layout.ts';
 
 /**
  * The TLS files with which commands connect, relative to DIR. There is no certificate or key if an adopted cluster asks

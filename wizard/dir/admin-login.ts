@@ -1,7 +1,7 @@
 // The administrator's user name and password, for an adopted etcd that does not accept a certificate as a login.
 
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 const loginSchema = z.object({ user: z.string(), password: z.string() });
 

@@ -3,11 +3,11 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type Certificate, haveSameKey, parseCertificates, pathExists, readCertificates } from '#pki';
-import { WizardError } from '../util/errors/errors.js';
-import { quoteValue } from '../util/format.js';
-import { adminFiles, adoptedFiles } from './admin-files.js';
-import { isAdopted, recordAdoptedUsers } from './adoption.js';
-import { adoptedFolder, pkiFolder } from './layout.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { quoteValue } from '../util/format.ts';
+import { adminFiles, adoptedFiles } from './admin-files.ts';
+import { isAdopted, recordAdoptedUsers } from './adoption.ts';
+import { adoptedFolder, pkiFolder } from './layout.ts';
 
 /** Compares keys: every kubeadm cluster names its CA etcd-ca, and a renewed CA certificate keeps its key. */
 const haveCommonCa = (some: readonly Certificate[], others: readonly Certificate[]): boolean =>

@@ -3,8 +3,8 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { pathExists, readTextIfPresent } from '#pki';
-import { adoptedFolder, kitsFolder, membersFolder, pkiFolder, planFile } from './layout.js';
-import { StateSection } from './state.js';
+import { adoptedFolder, kitsFolder, membersFolder, pkiFolder, planFile } from './layout.ts';
+import { StateSection } from './state.ts';
 
 /** The first line of a plan written by `quorate adopt`. It marks the adoption if state.json has no record of it. */
 export const adoptedHeader = '# Written by quorate adopt';

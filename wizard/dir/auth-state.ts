@@ -1,10 +1,10 @@
 // What DIR knows about whether the cluster enforces permissions, without asking it.
 
 import * as z from 'zod';
-import { isFilesOnly, type Plan } from '../plan/plan.js';
-import { isAdopted } from './adoption.js';
-import { isRunRecorded, recordRun } from './has-run.js';
-import { StateSection } from './state.js';
+import { isFilesOnly, type Plan } from '../plan/plan.ts';
+import { isAdopted } from './adoption.ts';
+import { isRunRecorded, recordRun } from './has-run.ts';
+import { StateSection } from './state.ts';
 
 /** `installers`: the cluster has not been seen yet, but its installers start it with auth. */
 const section = new StateSection('auth', z.enum(['enabled', 'disabled', 'installers']));

@@ -16,8 +16,8 @@ import {
   readRevocationList,
   toTrustAnchorPem,
 } from '#pki';
-import { withDirLedger } from './authority.js';
-import { knownCaFolders } from './rotation-stage.js';
+import { withDirLedger } from './authority.ts';
+import { knownCaFolders } from './rotation-stage.ts';
 
 export interface CrlSummary {
   /** The issuer's name: DER in hexadecimal. */

@@ -11,15 +11,15 @@ import {
   pathExists,
   readCertificates,
 } from '#pki';
-import { certificateLimit } from '../plan/enforcer.js';
-import type { Plan } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { SkippedCheck } from '../util/errors/skipped.js';
-import { requireRevocationRecords } from './compromised-keys.js';
-import { pkiFolder } from './layout.js';
-import { readDirPlan } from './plan-store.js';
-import { listCaFolders } from './rotation-stage.js';
-import type { PassphraseSource } from './session.js';
+import { certificateLimit } from '../plan/enforcer.ts';
+import type { Plan } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { SkippedCheck } from '../util/errors/skipped.ts';
+import { requireRevocationRecords } from './compromised-keys.ts';
+import { pkiFolder } from './layout.ts';
+import { readDirPlan } from './plan-store.ts';
+import { listCaFolders } from './rotation-stage.ts';
+import type { PassphraseSource } from './session.ts';
 
 // Opens the CA of DIR. No other file does, so a passphrase is asked for only once.
 

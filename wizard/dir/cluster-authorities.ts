@@ -3,8 +3,8 @@
 
 import { hash, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
-import { knownAuthorities } from './authority-history.js';
-import { StateSection } from './state.js';
+import { knownAuthorities } from './authority-history.ts';
+import { StateSection } from './state.ts';
 
 /** Identifies a CA by its public key, which outlasts a renewal of its certificate. */
 export const authorityKeyId = (certificate: string | Buffer): string =>

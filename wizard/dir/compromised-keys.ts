@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { authorityFiles, openLedger, PkiError, pathExists, readRevocationList } from '#pki';
-import { command } from '../util/errors/hints.js';
-import { knownCaFolders, trustedCaFolders } from './rotation-stage.js';
+import { command } from '../util/errors/hints.ts';
+import { knownCaFolders, trustedCaFolders } from './rotation-stage.ts';
 
 const hasLedger = (dir: string, folder: string): Promise<boolean> =>
   pathExists(join(dir, folder, authorityFiles.ledger));

@@ -12,10 +12,10 @@ import {
   readTextIfPresent,
   replaceFile,
 } from '#pki';
-import { apiServerUser } from '../plan/applications.js';
-import type { Plan } from '../plan/plan.js';
-import { kitFiles, kubeadmFolder } from './layout.js';
-import { StateSection } from './state.js';
+import { apiServerUser } from '../plan/applications.ts';
+import type { Plan } from '../plan/plan.ts';
+import { kitFiles, kubeadmFolder } from './layout.ts';
+import { StateSection } from './state.ts';
 
 /**
  * The folder for the API server's files on the hosts. With an external store, kubeadm puts no files of its own there.

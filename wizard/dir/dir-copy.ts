@@ -6,9 +6,9 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { generateKey, type KeyType, keyToPem, privateMode, readTextIfPresent, writeNewFile } from '#pki';
-import { escapeInvisible } from '../util/format.js';
-import { parseJson } from '../util/input.js';
-import { signingKeyFile } from './layout.js';
+import { escapeInvisible } from '../util/format.ts';
+import { parseJson } from '../util/input.ts';
+import { signingKeyFile } from './layout.ts';
 
 export const maxDirCopyBytes = 256 * 1024 * 1024;
 /** An ML-DSA-87 key and its signature take 10 KB. */

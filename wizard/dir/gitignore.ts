@@ -3,9 +3,9 @@ import { lstat } from 'node:fs/promises';
 import { isAbsolute, join, relative, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { listFolder, modeOf, publicMode, readTextIfPresent, replaceFile } from '#pki';
-import type { Plan } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
-import * as layout from './layout.js';
+import type { Plan } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
+import * as layout from './layout.ts';
 
 // Keeps the keys of DIR out of git.
 

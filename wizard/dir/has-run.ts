@@ -2,8 +2,8 @@
 // outage from a cluster that is not installed yet.
 
 import * as z from 'zod';
-import { isFilesOnly, type Plan } from '../plan/plan.js';
-import { StateSection } from './state.js';
+import { isFilesOnly, type Plan } from '../plan/plan.ts';
+import { StateSection } from './state.ts';
 
 const section = new StateSection('hasRun', z.boolean());
 

@@ -2,8 +2,8 @@
 // because a job that applies the committed plan would throw that edit away.
 
 import * as z from 'zod';
-import type { Plan } from '../plan/plan.js';
-import { StateSection } from './state.js';
+import type { Plan } from '../plan/plan.ts';
+import { StateSection } from './state.ts';
 
 const section = new StateSection('joinedMembers', z.array(z.string()));
 

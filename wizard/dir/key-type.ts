@@ -9,8 +9,8 @@ import {
   pathExists,
   readCertificate,
 } from '#pki';
-import { rootUserAndRole } from '../plan/plan.js';
-import { kitFiles, pkiFolder } from './layout.js';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { kitFiles, pkiFolder } from './layout.ts';
 
 const readIfPossible = (path: string): Promise<Certificate | undefined> => readCertificate(path).catch(() => undefined);
 

@@ -5,11 +5,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../util/errors/errors.js';
-import { parseJson } from '../util/input.js';
-import { runFolder } from './layout.js';
-import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.js';
-import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { parseJson } from '../util/input.ts';
+import { runFolder } from './layout.ts';
+import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.ts';
+import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.ts';
 
 const waitMs = 10_000;
 /** The limit for the whole wait, if the lock keeps going to other processes. */

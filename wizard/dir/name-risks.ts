@@ -3,10 +3,10 @@
 
 import { join } from 'node:path';
 import { pathExists, stateOf } from '#pki';
-import { type AdoptedUser, readAdoptedUsers } from './adoption.js';
-import { withDirLedger, withDirLedgers } from './authority.js';
-import { pkiFolder } from './layout.js';
-import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconfirmed-revocations.js';
+import { type AdoptedUser, readAdoptedUsers } from './adoption.ts';
+import { withDirLedger, withDirLedgers } from './authority.ts';
+import { pkiFolder } from './layout.ts';
+import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconfirmed-revocations.ts';
 
 /** Why a certificate with this name may still be accepted. */
 export interface NameRisk {

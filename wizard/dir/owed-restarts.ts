@@ -2,7 +2,7 @@
 // access therefore first records that the members owe a restart. Commands keep these entries in DIR.
 
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 /** What tells a member's process from a later one. It is empty until the member has been observed after the loss. */
 const processSchema = z.object({

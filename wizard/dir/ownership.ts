@@ -3,7 +3,7 @@ import { type FileHandle, lstat, open, readdir, realpath, stat } from 'node:fs/p
 import { dirname, join } from 'node:path';
 import { PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { kitFolder, pkiFolder, runFolder } from './layout.js';
+import { kitFolder, pkiFolder, runFolder } from './layout.ts';
 
 // Files that root creates in another user's DIR are owned by that user, who can then continue without root.
 

@@ -1,8 +1,8 @@
 // The hashes of the passwords that Quorate has set. A snapshot may have earlier ones, and a lost cluster can't be asked.
 
 import * as z from 'zod';
-import { hashPassword } from './passwords.js';
-import { StateSection } from './state.js';
+import { hashPassword } from './passwords.ts';
+import { StateSection } from './state.ts';
 
 const entrySchema = z.object({
   name: z.string(),

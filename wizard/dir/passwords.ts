@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { pathExists, readTextIfPresent } from '#pki';
-import type { Finding } from '../util/errors/finding.js';
+import type { Finding } from '../util/errors/finding.ts';
 
 // Passwords are stored in clear only in the client kit.
 

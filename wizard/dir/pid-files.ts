@@ -4,9 +4,9 @@ import { realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listFolder, pathExists, privateMode, readTextIfPresent, removeIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../util/errors/errors.js';
-import { memberFiles, memberFolder, runFolder } from './layout.js';
-import { rethrowWithOwnerHint } from './ownership.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { memberFiles, memberFolder, runFolder } from './layout.ts';
+import { rethrowWithOwnerHint } from './ownership.ts';
 import {
   findProcessesByEnv,
   isFromEarlierBoot,
@@ -15,7 +15,7 @@ import {
   type ProcessIdentity,
   processIdentity,
   readProcessEnv,
-} from './process-identity.js';
+} from './process-identity.ts';
 
 const pidPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.pid`);
 

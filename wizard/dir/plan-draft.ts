@@ -2,19 +2,19 @@
 
 import { join } from 'node:path';
 import { PkiError, readText } from '#pki';
-import { isMapping } from '../plan/differences.js';
-import { type Merged, mergeEdits } from '../plan/merge.js';
-import type { Plan } from '../plan/plan.js';
-import { revisionOf, withRevision } from '../plan/revision.js';
-import { withValue } from '../plan/yaml-edit.js';
-import { readYamlValue } from '../plan/yaml-text.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { type PlanRecord, readRecord } from './applied-plan.js';
-import { planFile } from './layout.js';
-import { parseDirPlan, parseOwnPlan, readPlanFile } from './plan-store.js';
-import { findOutdatedPlan, latestRevision } from './revisions.js';
-import type { Session } from './session.js';
+import { isMapping } from '../plan/differences.ts';
+import { type Merged, mergeEdits } from '../plan/merge.ts';
+import type { Plan } from '../plan/plan.ts';
+import { revisionOf, withRevision } from '../plan/revision.ts';
+import { withValue } from '../plan/yaml-edit.ts';
+import { readYamlValue } from '../plan/yaml-text.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { type PlanRecord, readRecord } from './applied-plan.ts';
+import { planFile } from './layout.ts';
+import { parseDirPlan, parseOwnPlan, readPlanFile } from './plan-store.ts';
+import { findOutdatedPlan, latestRevision } from './revisions.ts';
+import type { Session } from './session.ts';
 
 /**
  * Returns the changed text of a plan, which is then checked.

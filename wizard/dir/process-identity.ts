@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { hostname, uptime } from 'node:os';
-import { isMacos, readHardwareId, readProcessStatus } from '../util/macos.js';
+import { isMacos, readHardwareId, readProcessStatus } from '../util/macos.ts';
 
 /** A process, told apart from later ones with the same pid. */
 export interface ProcessIdentity {

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import { parseJson } from '../util/input.js';
-import { runFolder } from './layout.js';
-import { isOnThisMachine, mayBeAlive, type ProcessIdentity } from './process-identity.js';
+import { parseJson } from '../util/input.ts';
+import { runFolder } from './layout.ts';
+import { isOnThisMachine, mayBeAlive, type ProcessIdentity } from './process-identity.ts';
 
 const recordSchema = z.object({
   pid: z.int().positive(),

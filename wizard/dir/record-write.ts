@@ -1,15 +1,15 @@
 // Updates the record as the pending edits take effect.
 
-import { describeEdits } from '../plan/differences.js';
-import { revisionOf } from '../plan/revision.js';
-import type { FieldPath } from '../plan/selected-fields.js';
-import { withFieldsFrom } from '../plan/selected-fields.js';
-import { WizardError } from '../util/errors/errors.js';
-import { readRecord, writeRecord } from './applied-plan.js';
-import { withLock } from './lock.js';
-import { parseDirPlan } from './plan-store.js';
-import { latestRevision, logRevision } from './revisions.js';
-import type { Session } from './session.js';
+import { describeEdits } from '../plan/differences.ts';
+import { revisionOf } from '../plan/revision.ts';
+import type { FieldPath } from '../plan/selected-fields.ts';
+import { withFieldsFrom } from '../plan/selected-fields.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { readRecord, writeRecord } from './applied-plan.ts';
+import { withLock } from './lock.ts';
+import { parseDirPlan } from './plan-store.ts';
+import { latestRevision, logRevision } from './revisions.ts';
+import type { Session } from './session.ts';
 
 /**
  * Makes a text the record, unless it is invalid, as a part of the pending edits may be. A raised revision is logged.

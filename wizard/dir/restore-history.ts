@@ -2,7 +2,7 @@
 // revision.
 
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 const maxRestores = 100;
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 // What later commands need to know after the store's data was rolled back, by a restore or by a recovery from a member
 // that lagged.

@@ -4,13 +4,13 @@
 
 import * as z from 'zod';
 import { currentUsername } from '#pki';
-import { revisionOf } from '../plan/revision.js';
-import { WizardError } from '../util/errors/errors.js';
-import { escapeInvisible, formatTimestamp } from '../util/format.js';
-import type { PlanRecord } from './applied-plan.js';
-import { copyRecordCommand } from './applied-plan.js';
-import { appliedPlanFile } from './layout.js';
-import { StateSection } from './state.js';
+import { revisionOf } from '../plan/revision.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { escapeInvisible, formatTimestamp } from '../util/format.ts';
+import type { PlanRecord } from './applied-plan.ts';
+import { copyRecordCommand } from './applied-plan.ts';
+import { appliedPlanFile } from './layout.ts';
+import { StateSection } from './state.ts';
 
 const entrySchema = z.object({ revision: z.int(), by: z.string(), at: z.string(), changes: z.array(z.string()) });
 type Entry = z.infer<typeof entrySchema>;

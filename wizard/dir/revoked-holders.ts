@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
-import { type Plan, usersOf } from '../plan/plan.js';
-import { knownAuthorities } from './authority-history.js';
-import { kitFiles, memberFiles, memberFolder } from './layout.js';
+import { type Plan, usersOf } from '../plan/plan.ts';
+import { knownAuthorities } from './authority-history.ts';
+import { kitFiles, memberFiles, memberFolder } from './layout.ts';
 
 /** The users and members of the plan whose certificates in DIR are revoked. */
 export async function findRevokedUsersAndMembers({ plan, dir }: { readonly plan: Plan; readonly dir: string }) {

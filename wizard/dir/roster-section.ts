@@ -1,7 +1,7 @@
 // The section of state.json that lists the cluster's current and removed users.
 
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 const userSchema = z.object({ name: z.string(), roles: z.array(z.string()), password: z.boolean() });
 

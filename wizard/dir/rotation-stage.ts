@@ -15,8 +15,8 @@ import {
   replaceFile,
   syncFolder,
 } from '#pki';
-import { adminFiles, adoptedFiles } from './admin-files.js';
-import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.js';
+import { adminFiles, adoptedFiles } from './admin-files.ts';
+import { droppedPkiFolder, interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder } from './layout.ts';
 
 /**
  * The stages of a CA rotation. The existing folders determine the stage, so that one rename changes it. An ordinary

@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { runFolder } from './layout.js';
+import { runFolder } from './layout.ts';
 
 const maxEntries = 1_000;
 const digestBytes = 32;

@@ -3,8 +3,8 @@
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { ensureFolder, pathExists, publicMode, writeNewFile } from '#pki';
-import { WizardError } from '../util/errors/errors.js';
-import { gitStatus, ignoresEntry } from './gitignore.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { gitStatus, ignoresEntry } from './gitignore.ts';
 
 const ignoreEverything = '# Created by quorate. This folder contains keys or data, which do not belong in git.\n*\n';
 

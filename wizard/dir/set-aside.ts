@@ -1,7 +1,7 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ensureFolder, pathExists } from '#pki';
-import { retiredPath } from './layout.js';
+import { retiredPath } from './layout.ts';
 
 /**
  * Returns an unused path in DIR/retired. The time alone is not enough: a repeated command may retire the same path

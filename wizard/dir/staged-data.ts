@@ -3,7 +3,7 @@
 import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFolder, listSubfolders, pathExists } from '#pki';
-import { replacingDataMarker, restoredFolder, runFolder } from './layout.js';
+import { replacingDataMarker, restoredFolder, runFolder } from './layout.ts';
 
 /**
  * Records that the members' data is being replaced. From then on, members with old and with restored data must not be

@@ -15,10 +15,10 @@ import {
   readTextIfPresent,
   rootOf,
 } from '#pki';
-import { type EngineName, type Plan, rootUserAndRole } from '../plan/plan.js';
-import { readChains } from './authority-history.js';
-import { kitFiles, memberFiles, memberFolder, membersFolder } from './layout.js';
-import { listCaFolders, trustBundlePath } from './rotation-stage.js';
+import { type EngineName, type Plan, rootUserAndRole } from '../plan/plan.ts';
+import { readChains } from './authority-history.ts';
+import { kitFiles, memberFiles, memberFolder, membersFolder } from './layout.ts';
+import { listCaFolders, trustBundlePath } from './rotation-stage.ts';
 
 /** Separates the plan's CAs from the cluster's, which identify the owner of a host. templates/host/owner.sh has it too. */
 export const listedMarker = '# pki.trustedCas\n';

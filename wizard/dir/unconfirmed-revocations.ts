@@ -2,7 +2,7 @@
 // `status` can test it again without the CA key.
 
 import * as z from 'zod';
-import { StateSection } from './state.js';
+import { StateSection } from './state.ts';
 
 const revocationSchema = z.object({
   serial: z.string(),

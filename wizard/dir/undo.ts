@@ -3,10 +3,10 @@
 import { readdir, rm, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { generatedPaths } from './gitignore.js';
-import { planFile, runFolder, stateFile } from './layout.js';
-import { withLock } from './lock.js';
-import type { Session } from './session.js';
+import { generatedPaths } from './gitignore.ts';
+import { planFile, runFolder, stateFile } from './layout.ts';
+import { withLock } from './lock.ts';
+import type { Session } from './session.ts';
 
 /** The plan comes first, so that an interrupted removal leaves no plan without its files. */
 const ownNames = [planFile, ...generatedPaths, '.gitignore'];

@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { backupSettings, hasCluster, type Plan } from '../plan/plan.js';
-import { runsUnattended } from '../plan/validity.js';
-import { isInFuture } from '../util/clock-skew.js';
-import { StateSection } from './state.js';
+import { backupSettings, hasCluster, type Plan } from '../plan/plan.ts';
+import { runsUnattended } from '../plan/validity.ts';
+import { isInFuture } from '../util/clock-skew.ts';
+import { StateSection } from './state.ts';
 
 // The section of state.json with the last result of each task of `quorate upkeep`.
 

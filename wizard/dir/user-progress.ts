@@ -1,6 +1,6 @@
-import type { Plan } from '../plan/plan.js';
-import { pluralize } from '../util/format.js';
-import type { Reporter } from './session.js';
+import type { Plan } from '../plan/plan.ts';
+import { pluralize } from '../util/format.ts';
+import type { Reporter } from './session.ts';
 
 /** With fewer users, their kits and roles are checked within a second. */
 const manyUsers = 200;

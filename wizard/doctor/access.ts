@@ -1,23 +1,23 @@
 import { ClusterError, type EtcdClient } from '#cluster';
 import type { Ledger } from '#pki';
 import { quoteShellIfNeeded, quoteShellPrintable } from '#templates';
-import type { AccessFacts } from '../access/desired/facts.js';
-import { reportAccess } from '../access/desired/report.js';
-import { previewAccess } from '../access/preview.js';
-import type { UsersAndRoles } from '../access/users-and-roles.js';
-import { missingApiServerUserHint } from '../members/client/client.js';
-import { certificateLimit } from '../plan/enforcer.js';
-import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.js';
-import { userNameRule } from '../plan/rules.js';
-import { command, renderHint } from '../util/errors/hints.js';
-import { formatTimestamp, quoteIfNeeded } from '../util/format.js';
+import type { AccessFacts } from '../access/desired/facts.ts';
+import { reportAccess } from '../access/desired/report.ts';
+import { previewAccess } from '../access/preview.ts';
+import type { UsersAndRoles } from '../access/users-and-roles.ts';
+import { missingApiServerUserHint } from '../members/client/client.ts';
+import { certificateLimit } from '../plan/enforcer.ts';
+import { type Plan, rootUserAndRole, usersOf } from '../plan/plan.ts';
+import { userNameRule } from '../plan/rules.ts';
+import { command, renderHint } from '../util/errors/hints.ts';
+import { formatTimestamp, quoteIfNeeded } from '../util/format.ts';
 import {
   applyLive,
   type DoctorFinding,
   doctorAdvisoryFinding,
   doctorErrorFinding,
   doctorWarningFinding,
-} from './finding.js';
+} from './finding.ts';
 
 // Compares users and roles of the store with the plan and with the issued certificates.
 

@@ -1,13 +1,13 @@
 // Finds the applications whose permissions in the store don't cover the prefix in their kit.
 
-import { effectiveUserPermissions, type UsersAndRoles } from '../access/users-and-roles.js';
-import { readKitPrefix } from '../artifacts/application-kit.js';
-import { keyLayouts, usablePart } from '../artifacts/application-prefix.js';
-import { describePrefixNeed } from '../artifacts/application-warnings.js';
-import type { Workspace } from '../members/workspace.js';
-import { applicationUsersOf } from '../plan/applications.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
+import { effectiveUserPermissions, type UsersAndRoles } from '../access/users-and-roles.ts';
+import { readKitPrefix } from '../artifacts/application-kit.ts';
+import { keyLayouts, usablePart } from '../artifacts/application-prefix.ts';
+import { describePrefixNeed } from '../artifacts/application-warnings.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { applicationUsersOf } from '../plan/applications.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { type DoctorFinding, doctorAdvisoryFinding } from './finding.ts';
 
 export async function unusablePrefixFindings(store: UsersAndRoles, { plan, dir }: Workspace): Promise<DoctorFinding[]> {
   const findings: DoctorFinding[] = [];

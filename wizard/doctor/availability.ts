@@ -1,8 +1,8 @@
 // What the members' responses say about the cluster, for `status` and `doctor`. Pure.
 
-import { alarmTexts } from '../members/client/maintenance.js';
-import type { Hint } from '../util/errors/hints.js';
-import { type DoctorFinding, doctorErrorFinding } from './finding.js';
+import { alarmTexts } from '../members/client/maintenance.ts';
+import type { Hint } from '../util/errors/hints.ts';
+import { type DoctorFinding, doctorErrorFinding } from './finding.ts';
 
 export interface MemberAvailability {
   /** Its name, or else its endpoint. */

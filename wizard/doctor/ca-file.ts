@@ -1,7 +1,7 @@
 import { authorityUsageFindings, readCertificates } from '#pki';
-import { withKeyUsageHint } from '../certificates/verify/repair.js';
-import { type DoctorFinding, toDoctorFindings } from './finding.js';
-import { caFileKeyTypeFindings } from './key-type.js';
+import { withKeyUsageHint } from '../certificates/verify/repair.ts';
+import { type DoctorFinding, toDoctorFindings } from './finding.ts';
+import { caFileKeyTypeFindings } from './key-type.ts';
 
 /** Checks a CA file for what no certificate's chain shows. Those checks report a file that is unreadable. */
 export async function caFileFindings(path: string): Promise<DoctorFinding[]> {

@@ -2,9 +2,9 @@
 // it.
 
 import type { Finding } from '#pki';
-import { parseEndpoints } from '../certificates/verify/endpoints.js';
-import { endpointText } from '../certificates/verify/live.js';
-import { type DoctorCode, type DoctorFinding, doctorSkippedFinding, withHint } from './finding.js';
+import { parseEndpoints } from '../certificates/verify/endpoints.ts';
+import { endpointText } from '../certificates/verify/live.ts';
+import { type DoctorCode, type DoctorFinding, doctorSkippedFinding, withHint } from './finding.ts';
 
 export const isOfOtherCa = ({ code }: Finding | DoctorFinding): boolean =>
   code === 'wrong-authority' || code === 'chain-incomplete';

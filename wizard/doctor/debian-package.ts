@@ -1,10 +1,10 @@
 // Finds members whose data a purge of Debian's etcd package would delete.
 
 import { pathExists } from '#pki';
-import { describePurge, isDeletedByPurge, purgeHint, purgeScript } from '../members/runtime/debian-package.js';
-import { commonLayout } from '../members/runtime/host-layout.js';
-import type { Workspace } from '../members/workspace.js';
-import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
+import { describePurge, isDeletedByPurge, purgeHint, purgeScript } from '../members/runtime/debian-package.ts';
+import { commonLayout } from '../members/runtime/host-layout.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { type DoctorFinding, doctorAdvisoryFinding } from './finding.ts';
 
 const purgeFinding = (where: string, folder: string): DoctorFinding =>
   doctorAdvisoryFinding('package-owns-data', where, describePurge(`the member's data in ${folder}`), purgeHint);

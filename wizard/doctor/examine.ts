@@ -2,28 +2,28 @@
 
 import { join } from 'node:path';
 import { authorityFiles, type LedgerLookup, PkiError, pathExists, readCertificates } from '#pki';
-import { observeAccess } from '../access/dir-site.js';
-import { importCaHint, needsCaImport } from '../artifacts/missing-ca.js';
-import { verifyDir } from '../certificates/verify/dir.js';
-import { memberTlsEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
-import { endpointText } from '../certificates/verify/live.js';
-import type { VerificationResult } from '../certificates/verify/verify.js';
-import { adminFiles } from '../dir/admin-files.js';
-import { withDirLedger, withOptionalLedger } from '../dir/authority.js';
-import { kitFiles, pkiFolder } from '../dir/layout.js';
-import { listedCas, memberTrustOf } from '../dir/trusted-cas.js';
-import { withRootClient } from '../members/client/client.js';
-import { rootTls } from '../members/client/versions.js';
-import { isStopped } from '../members/runtime/runtimes.js';
-import type { Workspace } from '../members/workspace.js';
-import { peerEndpoint, rootUserAndRole } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { SkippedCheck } from '../util/errors/skipped.js';
-import { accessDriftFindings, userCertificateFindings } from './access.js';
-import { unusablePrefixFindings } from './applications.js';
-import { isOfOtherCa } from './connection.js';
-import { validityFindings } from './expiry.js';
+import { observeAccess } from '../access/dir-site.ts';
+import { importCaHint, needsCaImport } from '../artifacts/missing-ca.ts';
+import { verifyDir } from '../certificates/verify/dir.ts';
+import { memberTlsEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.ts';
+import { endpointText } from '../certificates/verify/live.ts';
+import type { VerificationResult } from '../certificates/verify/verify.ts';
+import { adminFiles } from '../dir/admin-files.ts';
+import { withDirLedger, withOptionalLedger } from '../dir/authority.ts';
+import { kitFiles, pkiFolder } from '../dir/layout.ts';
+import { listedCas, memberTrustOf } from '../dir/trusted-cas.ts';
+import { withRootClient } from '../members/client/client.ts';
+import { rootTls } from '../members/client/versions.ts';
+import { isStopped } from '../members/runtime/runtimes.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { peerEndpoint, rootUserAndRole } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { SkippedCheck } from '../util/errors/skipped.ts';
+import { accessDriftFindings, userCertificateFindings } from './access.ts';
+import { unusablePrefixFindings } from './applications.ts';
+import { isOfOtherCa } from './connection.ts';
+import { validityFindings } from './expiry.ts';
 import {
   checkDiskSpace,
   futureBackupFindings,
@@ -33,21 +33,21 @@ import {
   upkeepFindings,
   withIgnoredModes,
   writablePathFindings,
-} from './files.js';
+} from './files.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
   doctorInfoFinding,
   doctorSkippedFinding,
   toDoctorFindings,
-} from './finding.js';
-import { exposedGatewayFindings } from './gateway.js';
-import { keyTypeFindings } from './key-type.js';
-import { examineLive, type OfAccess } from './live.js';
-import { withIntendedRevocations } from './revoked.js';
-import { servedFindings } from './served.js';
-import { sharedRootFindings } from './shared-root.js';
-import { unneededCertificateFindings } from './unneeded.js';
+} from './finding.ts';
+import { exposedGatewayFindings } from './gateway.ts';
+import { keyTypeFindings } from './key-type.ts';
+import { examineLive, type OfAccess } from './live.ts';
+import { withIntendedRevocations } from './revoked.ts';
+import { servedFindings } from './served.ts';
+import { sharedRootFindings } from './shared-root.ts';
+import { unneededCertificateFindings } from './unneeded.ts';
 
 /**
  * The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others.

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
-import { caAnnouncementTime, describeEntry, type InventoryEntry, needsRenewal } from '../certificates/due.js';
-import type { Workspace } from '../members/workspace.js';
-import { isFilesOnly } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
+import { caAnnouncementTime, describeEntry, type InventoryEntry, needsRenewal } from '../certificates/due.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { isFilesOnly } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
   doctorErrorFinding,
   doctorInfoFinding,
   doctorWarningFinding,
-} from './finding.js';
+} from './finding.ts';
 
 const isAboutExpiry = ({ code }: DoctorFinding): boolean => code === 'expired' || code === 'expires-soon';
 const isAboutCaExpiry = ({ code }: DoctorFinding): boolean =>

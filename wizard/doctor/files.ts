@@ -4,19 +4,19 @@ import { readFile, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, dayMs, readCertificate } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { pkiFolder, planFile } from '../dir/layout.js';
-import { readMemberPid } from '../dir/pid-files.js';
-import { startTimeOf } from '../dir/process-identity.js';
-import { readUpkeepResults } from '../dir/upkeep-record.js';
-import { futureBackupHint, futureDatedBackups } from '../members/client/backup-files.js';
-import { unitFolder } from '../members/runtime/host-layout.js';
-import { probeMemberPorts, probePort } from '../members/runtime/ports.js';
-import type { Workspace } from '../members/workspace.js';
-import { serviceName } from '../plan/plan.js';
-import { runsUnattended } from '../plan/validity.js';
-import { command } from '../util/errors/hints.js';
-import { isReadDenied } from '../util/file-access.js';
-import { ignoredModes, ignoresModes } from '../util/file-modes.js';
+import { pkiFolder, planFile } from '../dir/layout.ts';
+import { readMemberPid } from '../dir/pid-files.ts';
+import { startTimeOf } from '../dir/process-identity.ts';
+import { readUpkeepResults } from '../dir/upkeep-record.ts';
+import { futureBackupHint, futureDatedBackups } from '../members/client/backup-files.ts';
+import { unitFolder } from '../members/runtime/host-layout.ts';
+import { probeMemberPorts, probePort } from '../members/runtime/ports.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { serviceName } from '../plan/plan.ts';
+import { runsUnattended } from '../plan/validity.ts';
+import { command } from '../util/errors/hints.ts';
+import { isReadDenied } from '../util/file-access.ts';
+import { ignoredModes, ignoresModes } from '../util/file-modes.ts';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -24,7 +24,7 @@ import {
   doctorInfoFinding,
   doctorSkippedFinding,
   doctorWarningFinding,
-} from './finding.js';
+} from './finding.ts';
 
 /** Checks that the ports of stopped members are free. */
 export async function portFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {

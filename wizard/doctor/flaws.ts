@@ -1,7 +1,7 @@
 // Compares the members' versions of etcd with the table of its flaws.
 
-import { etcdFlawsDate, versionWarnings } from '../members/engine/etcd-flaws.js';
-import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding, doctorInfoFinding } from './finding.js';
+import { etcdFlawsDate, versionWarnings } from '../members/engine/etcd-flaws.ts';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding, doctorInfoFinding } from './finding.ts';
 
 const maxTableAgeMonths = 6;
 

@@ -2,19 +2,19 @@
 
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
-import { verifyGatewayNeedsPassword } from '../access/probes/gateway-user.js';
-import { summarizeVerifications } from '../access/probes/verification.js';
-import { fetchPage, type TlsCredentials } from '../members/client/pages.js';
-import type { Workspace } from '../members/workspace.js';
-import { renderHint } from '../util/errors/hints.js';
-import { parseJson } from '../util/input.js';
+import { verifyGatewayNeedsPassword } from '../access/probes/gateway-user.ts';
+import { summarizeVerifications } from '../access/probes/verification.ts';
+import { fetchPage, type TlsCredentials } from '../members/client/pages.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { renderHint } from '../util/errors/hints.ts';
+import { parseJson } from '../util/input.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
   doctorInfoFinding,
   doctorSkippedFinding,
   doctorWarningFinding,
-} from './finding.js';
+} from './finding.ts';
 
 const timeoutMs = 3_000;
 

@@ -8,11 +8,11 @@ import {
   readCertificate,
   readCertificates,
 } from '#pki';
-import { listCertificates } from '../certificates/managed.js';
-import { issuedFolder, pkiFolder } from '../dir/layout.js';
-import type { Workspace } from '../members/workspace.js';
-import { manualPath } from '../version.js';
-import { type DoctorFinding, doctorInfoFinding } from './finding.js';
+import { listCertificates } from '../certificates/managed.ts';
+import { issuedFolder, pkiFolder } from '../dir/layout.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { manualPath } from '../version.ts';
+import { type DoctorFinding, doctorInfoFinding } from './finding.ts';
 
 const datedKeyTypes: Readonly<Record<string, string>> = { 'ecdsa-p256': 'a P-256', ed25519: 'an Ed25519' };
 

@@ -1,16 +1,16 @@
 // Checks a running cluster with requests, with or without a plan.
 
 import { ClusterError, type EtcdClient, findEtcdctlProxy, hasServerResponded, withTimeout } from '#cluster';
-import type { Session } from '../dir/session.js';
-import { servesKubernetes } from '../members/client/client.js';
-import type { TlsCredentials } from '../members/client/pages.js';
-import { isReachable, surveyTimeoutMs } from '../members/client/survey.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Plan } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { command } from '../util/errors/hints.js';
-import { isAuthError, storeErrorHint } from '../util/errors/store-hints.js';
-import { authFindings } from './access.js';
+import type { Session } from '../dir/session.ts';
+import { servesKubernetes } from '../members/client/client.ts';
+import type { TlsCredentials } from '../members/client/pages.ts';
+import { isReachable, surveyTimeoutMs } from '../members/client/survey.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Plan } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { command } from '../util/errors/hints.ts';
+import { isAuthError, storeErrorHint } from '../util/errors/store-hints.ts';
+import { authFindings } from './access.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
@@ -18,8 +18,8 @@ import {
   doctorSkippedFinding,
   doctorWarningFinding,
   withHint,
-} from './finding.js';
-import { flawFindings } from './flaws.js';
+} from './finding.ts';
+import { flawFindings } from './flaws.ts';
 import {
   endpointFindings,
   hashFindings,
@@ -29,8 +29,8 @@ import {
   statusFailureFinding,
   statusFindings,
   uncontactedMemberFindings,
-} from './members.js';
-import { diskFindings, hasRoom, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.js';
+} from './members.ts';
+import { diskFindings, hasRoom, missingMetricFindings, quotaFindings, scrapeMetrics } from './metrics.ts';
 
 /** Leaves time for the other requests after a member has not responded. */
 const timeoutMs = surveyTimeoutMs + 2_000;

@@ -1,6 +1,6 @@
 import { ClusterError, type EtcdClient, formatHexId, hasServerResponded, type MemberInfo } from '#cluster';
 import { quoteShellPrintable } from '#templates';
-import { alarmKinds } from '../members/client/maintenance.js';
+import { alarmKinds } from '../members/client/maintenance.ts';
 import {
   type EndpointStatus,
   type FailedRequest,
@@ -9,22 +9,22 @@ import {
   requestStatus,
   respondingMembers,
   surveyTimeoutMs,
-} from '../members/client/survey.js';
-import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.js';
-import type { Plan } from '../plan/plan.js';
-import { quorumSize } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { command } from '../util/errors/hints.js';
-import { isAuthError, storeErrorHint } from '../util/errors/store-hints.js';
-import { quoteValue } from '../util/format.js';
-import { availabilityFindings } from './availability.js';
+} from '../members/client/survey.ts';
+import { hostOfUrl, isLoopback, isUnspecified } from '../plan/address.ts';
+import type { Plan } from '../plan/plan.ts';
+import { quorumSize } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { command } from '../util/errors/hints.ts';
+import { isAuthError, storeErrorHint } from '../util/errors/store-hints.ts';
+import { quoteValue } from '../util/format.ts';
+import { availabilityFindings } from './availability.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
   doctorInfoFinding,
   doctorSkippedFinding,
   doctorWarningFinding,
-} from './finding.js';
+} from './finding.ts';
 
 // Checks the status of members and the member list.
 

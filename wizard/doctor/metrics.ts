@@ -1,10 +1,10 @@
 import { withTimeout } from '#cluster';
 import { quoteShellIfNeeded } from '#templates';
-import { fetchPage, type TlsCredentials } from '../members/client/pages.js';
-import { command } from '../util/errors/hints.js';
-import { formatMegabytes } from '../util/format.js';
-import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
-import type { MemberStatusResponse } from './members.js';
+import { fetchPage, type TlsCredentials } from '../members/client/pages.ts';
+import { command } from '../util/errors/hints.ts';
+import { formatMegabytes } from '../util/format.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.ts';
+import type { MemberStatusResponse } from './members.ts';
 
 // Reads disk latency and quota from members' metrics.
 

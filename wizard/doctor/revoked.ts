@@ -1,13 +1,13 @@
 // A user's certificate is usually revoked on purpose, so the way back to access is only one of two choices.
 
 import { type RevocationEntry, readCertificate } from '#pki';
-import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.js';
-import { withDirLedger } from '../dir/authority.js';
-import type { Workspace } from '../members/workspace.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import type { NextStep } from '../util/errors/hints.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { type DoctorFinding, doctorInfoFinding } from './finding.js';
+import { issuedVerifyTargets, plannedVerifyTargets, type VerifyTarget } from '../certificates/verify/subject.ts';
+import { withDirLedger } from '../dir/authority.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import type { NextStep } from '../util/errors/hints.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { type DoctorFinding, doctorInfoFinding } from './finding.ts';
 
 /** Undefined for the certificates that the cluster depends on: those of members and of root. */
 function choicesFor({ use, maker }: VerifyTarget, { hint }: DoctorFinding): NextStep[] | undefined {

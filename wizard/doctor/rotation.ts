@@ -1,6 +1,6 @@
-import type { RotationStage } from '../dir/rotation-stage.js';
-import type { NextStep } from '../util/errors/hints.js';
-import { type DoctorFinding, doctorAdvisoryFinding } from './finding.js';
+import type { RotationStage } from '../dir/rotation-stage.ts';
+import type { NextStep } from '../util/errors/hints.ts';
+import { type DoctorFinding, doctorAdvisoryFinding } from './finding.ts';
 
 const resume = ['cert', 'rotate-ca'];
 const finish = [...resume, '--finish'];

@@ -1,8 +1,8 @@
-import { endpointText } from '../certificates/verify/live.js';
-import { skipUnreachablePeers } from '../certificates/verify/peer-network.js';
-import type { VerificationResult } from '../certificates/verify/verify.js';
-import { type Member, peerEndpoint } from '../plan/plan.js';
-import { type DoctorFinding, doctorErrorFinding, toDoctorFindings } from './finding.js';
+import { endpointText } from '../certificates/verify/live.ts';
+import { skipUnreachablePeers } from '../certificates/verify/peer-network.ts';
+import type { VerificationResult } from '../certificates/verify/verify.ts';
+import { type Member, peerEndpoint } from '../plan/plan.ts';
+import { type DoctorFinding, doctorErrorFinding, toDoctorFindings } from './finding.ts';
 
 /**
  * The findings of the TLS checks of members. A failed connection is reported for the port, not for its certificate.

@@ -1,11 +1,11 @@
 // Finds members, set up by other means, that trust a CA above the cluster's own.
 
 import { type Certificate, certificateFieldsOf, isRoot, parseCertificate } from '#pki';
-import { endpointText } from '../certificates/verify/live.js';
-import { readAcceptedCas } from '../members/client/accepted-cas.js';
-import { type Endpoint, tlsHandshake } from '../members/client/handshake.js';
-import { escapeInvisible } from '../util/format.js';
-import { type DoctorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.js';
+import { endpointText } from '../certificates/verify/live.ts';
+import { readAcceptedCas } from '../members/client/accepted-cas.ts';
+import { type Endpoint, tlsHandshake } from '../members/client/handshake.ts';
+import { escapeInvisible } from '../util/format.ts';
+import { type DoctorFinding, doctorSkippedFinding, doctorWarningFinding } from './finding.ts';
 
 interface KnownCas {
   /** The CA certificates that the client has, besides those that the member presents. */

@@ -1,7 +1,7 @@
 // Collects the checks that did not run. They travel among the findings, and are separated for output.
 
-import type { SkippedCheck } from '../util/errors/skipped.js';
-import type { DoctorCode, DoctorFinding } from './finding.js';
+import type { SkippedCheck } from '../util/errors/skipped.ts';
+import type { DoctorCode, DoctorFinding } from './finding.ts';
 
 /** Findings that only say that a check did not run, with that check. */
 const checksOfNotes: Readonly<Partial<Record<DoctorCode, string>>> = {

@@ -2,15 +2,15 @@
 
 import type { EtcdClient } from '#cluster';
 import { type ClientFilePaths, inspectCertificate, parseCertificate, readCertificates } from '#pki';
-import { readAccess } from '../access/live.js';
-import { parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.js';
-import type { TlsCredentials } from '../members/client/pages.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { quoteIfNeeded } from '../util/format.js';
-import { missingUserFindings } from './access.js';
-import { caFileFindings } from './ca-file.js';
-import { isFailedRequest, isOfOtherCa, withOneErrorPerCause } from './connection.js';
+import { readAccess } from '../access/live.ts';
+import { parseEndpoints, verifyServedCertificates } from '../certificates/verify/endpoints.ts';
+import type { TlsCredentials } from '../members/client/pages.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import { missingUserFindings } from './access.ts';
+import { caFileFindings } from './ca-file.ts';
+import { isFailedRequest, isOfOtherCa, withOneErrorPerCause } from './connection.ts';
 import {
   type DoctorFinding,
   dedupeAndSortFindings,
@@ -18,10 +18,10 @@ import {
   doctorInfoFinding,
   toDoctorFindings,
   withHint,
-} from './finding.js';
-import { gatewayFindings } from './gateway.js';
-import { type DoctorContext, examineLive } from './live.js';
-import { sharedRootFindings } from './shared-root.js';
+} from './finding.ts';
+import { gatewayFindings } from './gateway.ts';
+import { type DoctorContext, examineLive } from './live.ts';
+import { sharedRootFindings } from './shared-root.ts';
 
 interface Foreign {
   readonly client: EtcdClient;

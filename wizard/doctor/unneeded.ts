@@ -3,19 +3,19 @@
 
 import { join } from 'node:path';
 import { type Certificate, haveSameKey, type Ledger, type LedgerEntry, PkiError, readCertificate } from '#pki';
-import { hostAdminUri } from '../artifacts/members.js';
-import { portalArtifacts, portalCaName } from '../artifacts/portal.js';
-import { findCertificatePem, selectFromLedgers } from '../certificates/find.js';
-import { isFromPortal } from '../certificates/inventory/ledger.js';
-import { listCertificates } from '../certificates/managed.js';
-import { withDirLedgers } from '../dir/authority.js';
-import { readRotationStage } from '../dir/rotation-stage.js';
-import type { Workspace } from '../members/workspace.js';
-import { type Plan, usersOf } from '../plan/plan.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.js';
+import { hostAdminUri } from '../artifacts/members.ts';
+import { portalArtifacts, portalCaName } from '../artifacts/portal.ts';
+import { findCertificatePem, selectFromLedgers } from '../certificates/find.ts';
+import { isFromPortal } from '../certificates/inventory/ledger.ts';
+import { listCertificates } from '../certificates/managed.ts';
+import { withDirLedgers } from '../dir/authority.ts';
+import { readRotationStage } from '../dir/rotation-stage.ts';
+import type { Workspace } from '../members/workspace.ts';
+import { type Plan, usersOf } from '../plan/plan.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { type DoctorFinding, doctorInfoFinding, doctorSkippedFinding } from './finding.ts';
 
 /** Says what it was issued for; undefined for those of devices and `cert issue`, whose keys need not be in DIR. */
 function describe(entry: LedgerEntry, plan: Plan, users: ReadonlySet<string>): string | undefined {

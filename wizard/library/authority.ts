@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import * as pki from '#pki';
-import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
+import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.ts';
 
 const checker = new CallChecker((message, hint) => new pki.PkiError('request-refused', message, { hint }));
 

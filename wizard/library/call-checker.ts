@@ -3,7 +3,7 @@
 import * as z from 'zod';
 // `z.core` would bring all of zod's translations into the bundle.
 import { toDotPath } from 'zod/v4/core';
-import { didYouMean } from '../util/nearest.js';
+import { didYouMean } from '../util/nearest.ts';
 
 /** The compiler requires a schema for each field of the type. */
 export type Fields<Options> = { readonly [Name in keyof Options]-?: z.ZodType };

@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import * as cluster from '#cluster';
-import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.js';
-import type { AccessReport, ClientKit } from './types.js';
+import { CallChecker, chosenBy, type Fields, objectWith, optional, required, textArgument } from './call-checker.ts';
+import type { AccessReport, ClientKit } from './types.ts';
 
 const checker = new CallChecker((message, hint) => new cluster.ClusterError('invalid-argument', message, { hint }));
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { usageError } from '../util/errors/usage.js';
-import { CallChecker, objectWith, optional, textArgument } from './call-checker.js';
+import { usageError } from '../util/errors/usage.ts';
+import { CallChecker, objectWith, optional, textArgument } from './call-checker.ts';
 import type {
   AddUserOptions,
   Cluster,
@@ -9,7 +9,7 @@ import type {
   OperationOptions,
   PrefixOptions,
   RevokeOptions,
-} from './types.js';
+} from './types.ts';
 
 const checker = new CallChecker(usageError);
 
@@ -35,7 +35,7 @@ const userOptions = objectWith<AddUserOptions>({
 
 async function open(options: OpenClusterOptions): Promise<Cluster> {
   // Programs that only issue certificates or connect do not load the operations.
-  const cluster = await (await import('./cluster.js')).createCluster(options);
+  const cluster = await (await import('./cluster.ts')).createCluster(options);
   checker.methods(cluster, {
     changes: [operationOptions],
     apply: [revokeOptions],

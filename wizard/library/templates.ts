@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import * as templates from '#templates';
-import { CallChecker, objectWith, optional, required } from './call-checker.js';
+import { CallChecker, objectWith, optional, required } from './call-checker.ts';
 
 const checker = new CallChecker((message, hint) => new templates.TemplateError(message, {}, hint));
 

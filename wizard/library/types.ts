@@ -1,7 +1,7 @@
 // The public types of `openCluster`. Their declarations ship with the package, so they refer to no internal type.
 
-import type { AccessDifference } from '../access/access-difference.js';
-import type { Change } from '../operations/edits/change.js';
+import type { AccessDifference } from '../access/access-difference.ts';
+import type { Change } from '../operations/edits/change.ts';
 
 export interface OperationOptions {
   /** Aborts the operation with the code `cancelled`. Calling it again continues. */

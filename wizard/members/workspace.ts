@@ -1,10 +1,10 @@
-import { draftPlan, noEdit } from '../dir/plan-draft.js';
-import type { Session } from '../dir/session.js';
-import type { Plan } from '../plan/plan.js';
-import type { Engine } from './engine/engine.js';
-import { engineFor } from './engine/engines.js';
-import type { Runtime } from './runtime/runtime.js';
-import { runtimeFor } from './runtime/runtimes.js';
+import { draftPlan, noEdit } from '../dir/plan-draft.ts';
+import type { Session } from '../dir/session.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { Engine } from './engine/engine.ts';
+import { engineFor } from './engine/engines.ts';
+import type { Runtime } from './runtime/runtime.ts';
+import { runtimeFor } from './runtime/runtimes.ts';
 
 /** One cluster, as an operation sees it: DIR with its plan, and the engine and runtime that follow from the plan. */
 export interface Workspace extends Session {

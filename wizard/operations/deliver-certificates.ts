@@ -1,13 +1,13 @@
-import type { RevocationResult } from '../certificates/revoking.js';
-import type { Session } from '../dir/session.js';
-import type { PendingChange } from '../members/runtime/runtime.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import type { Workspace } from '../members/workspace.js';
-import type { Plan } from '../plan/plan.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { leaveStep } from '../util/errors/work.js';
-import { pluralize } from '../util/format.js';
+import type { RevocationResult } from '../certificates/revoking.ts';
+import type { Session } from '../dir/session.ts';
+import type { PendingChange } from '../members/runtime/runtime.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import type { Workspace } from '../members/workspace.ts';
+import type { Plan } from '../plan/plan.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { leaveStep } from '../util/errors/work.ts';
+import { pluralize } from '../util/format.ts';
 
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
@@ -29,7 +29,7 @@ async function mayUpload(workspace: Workspace, names: readonly string[]): Promis
 export async function uploadCertificates(workspace: Workspace): Promise<void> {
   const names = membersWith(await workspace.runtime.driver.pendingChanges(workspace.dir), 'certificates');
   if (names.length > 0 && (await mayUpload(workspace, names))) {
-    const { deliverChanges } = await import('../members/rollout/deliver.js');
+    const { deliverChanges } = await import('../members/rollout/deliver.ts');
     const uploads =
       (await deliverChanges(workspace, ['certificates']))?.phases.flat().filter(({ kind }) => kind === 'upload') ?? [];
     workspace.report.endProgress();
@@ -54,7 +54,7 @@ async function uploadAtEnd(workspace: Workspace, isOwn: boolean): Promise<void> 
   try {
     await uploadCertificates(workspace);
   } catch (error) {
-    const { UnreachedHostsError } = await import('../members/rollout/deliver.js');
+    const { UnreachedHostsError } = await import('../members/rollout/deliver.ts');
     if (!(error instanceof UnreachedHostsError)) throw error;
     if (!isOwn) return printPendingHostChanges(workspace);
     if (!error.isPartial) throw error;

@@ -1,12 +1,12 @@
 // Which commands need the newest copy of DIR. From an outdated one, they could give back access that was revoked.
 
-import { endOf } from '../access/difference.js';
-import { readLiveAccess } from '../access/drift.js';
-import { formatPermissions } from '../access/format-keys.js';
-import { toPasswordChanges } from '../access/passwords.js';
-import { previewAccess } from '../access/preview.js';
-import { withPendingEdits } from '../dir/plan-store.js';
-import { reopenWorkspace, type Workspace } from '../members/workspace.js';
+import { endOf } from '../access/difference.ts';
+import { readLiveAccess } from '../access/drift.ts';
+import { formatPermissions } from '../access/format-keys.ts';
+import { toPasswordChanges } from '../access/passwords.ts';
+import { previewAccess } from '../access/preview.ts';
+import { withPendingEdits } from '../dir/plan-store.ts';
+import { reopenWorkspace, type Workspace } from '../members/workspace.ts';
 
 const grantsNothing = ['doctor', 'member remove', 'monitoring'];
 

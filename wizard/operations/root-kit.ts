@@ -3,9 +3,9 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { kitFiles } from '../dir/layout.js';
-import type { Session } from '../dir/session.js';
-import { rootUserAndRole } from '../plan/plan.js';
+import { kitFiles } from '../dir/layout.ts';
+import type { Session } from '../dir/session.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
 
 async function hasExpiredRootKit({ dir, now }: Session): Promise<boolean> {
   try {
@@ -21,5 +21,5 @@ async function hasExpiredRootKit({ dir, now }: Session): Promise<boolean> {
  * Renews root's client kit if it has expired. Call it before signing in as root; it is cheap while the kit is valid.
  */
 export async function ensureRootKit(session: Session): Promise<void> {
-  if (await hasExpiredRootKit(session)) await (await import('./recovery/expired.js')).renewRootKit(session);
+  if (await hasExpiredRootKit(session)) await (await import('./recovery/expired.ts')).renewRootKit(session);
 }

@@ -1,7 +1,7 @@
 // Hints for fields that other tools have, and that a plan has under another name or not at all.
 
-import { directiveNames, unitSections } from './unit-names.js';
-import { accountHint, useSettingsHint } from './unit-schema.js';
+import { directiveNames, unitSections } from './unit-names.ts';
+import { accountHint, useSettingsHint } from './unit-schema.ts';
 
 export const noWalFolderHint = 'a separate folder for the write-ahead log is not supported; dataDir moves all data';
 

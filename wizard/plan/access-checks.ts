@@ -5,16 +5,16 @@ import {
   type PlanFinding,
   type PlanPath,
   warningFinding,
-} from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import { quoteValue } from '../util/format.js';
-import { didYouMean } from '../util/nearest.js';
-import { isGatewayUser } from './applications.js';
-import { confusableSkeleton } from './look-alikes.js';
-import { checkDuplicateNames } from './member-checks.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import { rootUserAndRole } from './plan.js';
-import { rolePresets } from './presets.js';
+} from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import { quoteValue } from '../util/format.ts';
+import { didYouMean } from '../util/nearest.ts';
+import { isGatewayUser } from './applications.ts';
+import { confusableSkeleton } from './look-alikes.ts';
+import { checkDuplicateNames } from './member-checks.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import { rootUserAndRole } from './plan.ts';
+import { rolePresets } from './presets.ts';
 
 // Checks that involve several users or roles, or several settings of the CA.
 

@@ -1,7 +1,7 @@
 // The applications whose settings a client kit can have.
 
-import type { Plan, User } from './plan.js';
-import { applicationNames } from './values.js';
+import type { Plan, User } from './plan.ts';
+import { applicationNames } from './values.ts';
 
 export { applicationNames };
 export type ApplicationName = (typeof applicationNames)[number];

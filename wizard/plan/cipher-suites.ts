@@ -1,6 +1,6 @@
-import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.js';
-import type { PlanParts } from './parts.js';
-import type { CipherSuite, KeyType } from './plan.js';
+import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.ts';
+import type { PlanParts } from './parts.ts';
+import type { CipherSuite, KeyType } from './plan.ts';
 
 // Checks that the cipher suites work with the members' keys and with etcd.
 

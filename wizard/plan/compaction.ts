@@ -1,6 +1,6 @@
 // Which members compact their history themselves. Without compaction, a store fills its quota one day.
 
-import { effectiveSettings, hasHostUpkeep, isFilesOnly, type Member, type Plan } from './plan.js';
+import { effectiveSettings, hasHostUpkeep, isFilesOnly, type Member, type Plan } from './plan.ts';
 
 export const retentionVariable = 'ETCD_AUTO_COMPACTION_RETENTION';
 export const defaultRetention = '24h';

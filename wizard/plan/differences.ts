@@ -1,9 +1,9 @@
 // Compares two versions of a plan field by field. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { quoteIfNeeded } from '../util/format.js';
-import type { Plan } from './plan.js';
-import { toFlowYaml } from './yaml-cuts.js';
+import { quoteIfNeeded } from '../util/format.ts';
+import type { Plan } from './plan.ts';
+import { toFlowYaml } from './yaml-cuts.ts';
 
 export type Mapping = Readonly<Record<string, unknown>>;
 

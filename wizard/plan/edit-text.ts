@@ -1,12 +1,12 @@
 // The edits that commands make to the text of a plan. Each states the wanted value, and `withValue` writes the
 // difference.
 
-import { WizardError } from '../util/errors/errors.js';
-import { asRecord, valueAt } from '../util/input.js';
-import { withoutHostListeners } from './listeners.js';
-import type { Member, NewMember, PortalSettings, Role, User } from './plan.js';
-import { replaceAt, withValue } from './yaml-edit.js';
-import { readYamlValue } from './yaml-text.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { asRecord, valueAt } from '../util/input.ts';
+import { withoutHostListeners } from './listeners.ts';
+import type { Member, NewMember, PortalSettings, Role, User } from './plan.ts';
+import { replaceAt, withValue } from './yaml-edit.ts';
+import { readYamlValue } from './yaml-text.ts';
 
 type NewUser = Pick<User, 'name' | 'roles'> & Partial<User>;
 type Path = readonly string[];

@@ -1,7 +1,7 @@
 // Decides what ends a role at its end date. Pure.
 
-import { hasHostUpkeep, type Plan, type User } from './plan.js';
-import { grantExpiry, parseExpiry } from './until.js';
+import { hasHostUpkeep, type Plan, type User } from './plan.ts';
+import { grantExpiry, parseExpiry } from './until.ts';
 
 /**
  * - `store`: the leader of the included store

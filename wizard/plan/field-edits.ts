@@ -1,14 +1,14 @@
 // Edits of a plan's value, typed as PATH=VALUE. The caller validates the result.
 
-import type { PlanPath } from '../util/errors/finding.js';
-import { usageError } from '../util/errors/usage.js';
-import { quoteValue } from '../util/format.js';
-import { asRecord, valueAt } from '../util/input.js';
-import { isMapping } from './differences.js';
-import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.js';
-import type { ParsedPlan } from './parse.js';
-import { planSchema } from './schema.js';
-import { readYaml } from './yaml-text.js';
+import type { PlanPath } from '../util/errors/finding.ts';
+import { usageError } from '../util/errors/usage.ts';
+import { quoteValue } from '../util/format.ts';
+import { asRecord, valueAt } from '../util/input.ts';
+import { isMapping } from './differences.ts';
+import { entrySchema, everyEntry, type FieldSchema, findField, formatFieldPath } from './field-paths.ts';
+import type { ParsedPlan } from './parse.ts';
+import { planSchema } from './schema.ts';
+import { readYaml } from './yaml-text.ts';
 
 export interface FieldEdit {
   readonly path: PlanPath;

@@ -2,13 +2,13 @@
 
 import * as z from 'zod';
 import { describeSetting, flagNames } from '#cluster/settings';
-import { formatPlanPath, type PlanPath } from '../util/errors/finding.js';
-import { usageError } from '../util/errors/usage.js';
-import { quoteValue } from '../util/format.js';
-import { findClosestMatch } from '../util/nearest.js';
-import { absentFieldHint } from './absent-fields.js';
-import { planSchema } from './schema.js';
-import { directiveNames, unitSections } from './unit-names.js';
+import { formatPlanPath, type PlanPath } from '../util/errors/finding.ts';
+import { usageError } from '../util/errors/usage.ts';
+import { quoteValue } from '../util/format.ts';
+import { findClosestMatch } from '../util/nearest.ts';
+import { absentFieldHint } from './absent-fields.ts';
+import { planSchema } from './schema.ts';
+import { directiveNames, unitSections } from './unit-names.ts';
 
 export type FieldSchema = z.core.JSONSchema.JSONSchema;
 

@@ -1,10 +1,10 @@
-import { WizardError } from '../util/errors/errors.js';
-import { errorFinding, type PlanFinding, unusedFieldFinding } from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import { quoteValue } from '../util/format.js';
-import { podMember } from './kubernetes-schema.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import type { Plan } from './plan.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { errorFinding, type PlanFinding, unusedFieldFinding } from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import { quoteValue } from '../util/format.ts';
+import { podMember } from './kubernetes-schema.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import type { Plan } from './plan.ts';
 
 /** The name of a Service. Kubernetes appends a hash of 10 characters to it in a label, which has at most 63. */
 const statefulSetName = /^[a-z]([a-z0-9-]{0,50}[a-z0-9])?$/;

@@ -2,8 +2,8 @@
 // a control plane.
 
 import * as z from 'zod';
-import { sshArgumentSchema, stringWithRule } from './operation-schema.js';
-import { patternRule } from './rules.js';
+import { sshArgumentSchema, stringWithRule } from './operation-schema.ts';
+import { patternRule } from './rules.ts';
 
 const label = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 

@@ -1,8 +1,8 @@
 // The URLs on which a member listens for clients and for metrics.
 
-import { hostOfUrl, httpsUrl, isIpAddress, isLoopback, isUnspecified } from './address.js';
-import type { Member, Settings } from './plan.js';
-import { listenAddress, metricsPort, peerHostOf } from './plan.js';
+import { hostOfUrl, httpsUrl, isIpAddress, isLoopback, isUnspecified } from './address.ts';
+import type { Member, Settings } from './plan.ts';
+import { listenAddress, metricsPort, peerHostOf } from './plan.ts';
 
 /** In `settings`, these add to the member's own listeners. */
 export const listenerFlags = ['listen-client-urls', 'listen-metrics-urls'] as const;

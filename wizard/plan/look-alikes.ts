@@ -1,5 +1,5 @@
-import type { Finding } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
+import type { Finding } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
 
 // Detects user names that look alike but differ. People could confuse them and give permissions to the wrong user.
 

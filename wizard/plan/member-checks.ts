@@ -4,12 +4,12 @@ import {
   type PlanFinding,
   type PlanPath,
   warningFinding,
-} from '../util/errors/finding.js';
-import { pluralize, quoteValue } from '../util/format.js';
-import { canonicalHost, isIpAddress, isLoopback } from './address.js';
-import { kubernetesChecks } from './kubernetes-checks.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import { hasPeerNetwork, type Member, metricsPort, peerHostOf } from './plan.js';
+} from '../util/errors/finding.ts';
+import { pluralize, quoteValue } from '../util/format.ts';
+import { canonicalHost, isIpAddress, isLoopback } from './address.ts';
+import { kubernetesChecks } from './kubernetes-checks.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import { hasPeerNetwork, type Member, metricsPort, peerHostOf } from './plan.ts';
 
 // Checks that involve several members.
 

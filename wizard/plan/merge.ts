@@ -1,7 +1,7 @@
 // Repeats a command's edit in a plan that has other, pending edits: a three-way merge of their values. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { entriesByName, entryPath, fieldPath, isMapping, itemsMissingFrom, type Mapping } from './differences.js';
+import { entriesByName, entryPath, fieldPath, isMapping, itemsMissingFrom, type Mapping } from './differences.ts';
 
 /** One field in three versions of the plan. Undefined means that it is absent. */
 interface Versions<Value = unknown> {

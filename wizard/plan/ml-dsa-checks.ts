@@ -1,10 +1,10 @@
 // ML-DSA keys work only with some engines, programs and other fields of a plan.
 
 import { defaultKeyType, isMlDsa, mlDsaRequirement, supportsMlDsa } from '#pki';
-import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import type { PlanParts } from './parts.js';
-import type { Plan } from './plan.js';
+import { errorFinding, type Finding, type PlanFinding } from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import type { PlanParts } from './parts.ts';
+import type { Plan } from './plan.ts';
 
 /** Whether members present or verify ML-DSA keys. */
 export const usesMlDsa = ({ pki, members, access }: Plan): boolean =>

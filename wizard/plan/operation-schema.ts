@@ -2,8 +2,8 @@
 
 import { bech32 } from '@scure/base';
 import * as z from 'zod';
-import { quoteValue } from '../util/format.js';
-import { patternRule, portRule, positiveIntegerRule, type ValidationRule } from './rules.js';
+import { quoteValue } from '../util/format.ts';
+import { patternRule, portRule, positiveIntegerRule, type ValidationRule } from './rules.ts';
 
 function obeying<T>(shape: z.ZodType<T>, rule: ValidationRule<T>) {
   return shape.superRefine((value, context) => {

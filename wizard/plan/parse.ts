@@ -1,20 +1,20 @@
-import { memoizeRecent } from '../util/cached.js';
-import { errorFinding, type PlanFinding } from '../util/errors/finding.js';
-import { valueAt } from '../util/input.js';
-import { accessChecks, authorityChecks, userChecks } from './access-checks.js';
-import { checkCipherSuites } from './cipher-suites.js';
-import { isMapping } from './differences.js';
-import { checkDuplicateNames, memberChecks } from './member-checks.js';
-import { checkMlDsa } from './ml-dsa-checks.js';
-import { extractPlanParts, type PlanCheck } from './parts.js';
-import type { KeyType, Plan } from './plan.js';
-import { portalChecks } from './portal-check.js';
-import { runtimeChecks } from './runtime-checks.js';
-import { planSchema } from './schema.js';
-import { settingsChecks } from './settings-checks.js';
-import { invalidPlanError, type PlanSource, readPlanSource, sourceFromValue, validateSource } from './source.js';
-import { upkeepChecks } from './upkeep-checks.js';
-import { defaultPki, planVersion } from './values.js';
+import { memoizeRecent } from '../util/cached.ts';
+import { errorFinding, type PlanFinding } from '../util/errors/finding.ts';
+import { valueAt } from '../util/input.ts';
+import { accessChecks, authorityChecks, userChecks } from './access-checks.ts';
+import { checkCipherSuites } from './cipher-suites.ts';
+import { isMapping } from './differences.ts';
+import { checkDuplicateNames, memberChecks } from './member-checks.ts';
+import { checkMlDsa } from './ml-dsa-checks.ts';
+import { extractPlanParts, type PlanCheck } from './parts.ts';
+import type { KeyType, Plan } from './plan.ts';
+import { portalChecks } from './portal-check.ts';
+import { runtimeChecks } from './runtime-checks.ts';
+import { planSchema } from './schema.ts';
+import { settingsChecks } from './settings-checks.ts';
+import { invalidPlanError, type PlanSource, readPlanSource, sourceFromValue, validateSource } from './source.ts';
+import { upkeepChecks } from './upkeep-checks.ts';
+import { defaultPki, planVersion } from './values.ts';
 
 /** A valid plan and its warnings. */
 export interface ParsedPlan {

@@ -1,12 +1,12 @@
 // Extracts the valid parts from a plan that may have errors.
 
 import type * as z from 'zod';
-import type { PlanFinding, PlanPath } from '../util/errors/finding.js';
-import { asRecord, valueAt } from '../util/input.js';
-import { defaultKubernetes, kubernetesSchema } from './kubernetes-schema.js';
-import { upkeepSchema } from './operation-schema.js';
-import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.js';
-import { roleListSchema } from './portal-schema.js';
+import type { PlanFinding, PlanPath } from '../util/errors/finding.ts';
+import { asRecord, valueAt } from '../util/input.ts';
+import { defaultKubernetes, kubernetesSchema } from './kubernetes-schema.ts';
+import { upkeepSchema } from './operation-schema.ts';
+import type { CipherSuite, EngineName, Member, Plan, Role, RunMode, User } from './plan.ts';
+import { roleListSchema } from './portal-schema.ts';
 import {
   clusterSchema,
   memberSchema,
@@ -15,8 +15,8 @@ import {
   profileSchema,
   roleSchema,
   userSchema,
-} from './schema.js';
-import { withoutEmptyFields } from './source.js';
+} from './schema.ts';
+import { withoutEmptyFields } from './source.ts';
 
 /** A value with its position in the plan. */
 interface AtPath<T> {

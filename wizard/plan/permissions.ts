@@ -1,6 +1,6 @@
-import type { Finding } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
-import type { accessTypes } from './values.js';
+import type { Finding } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
+import type { accessTypes } from './values.ts';
 
 /** A permission for the keys with a prefix, for one key, or for the keys from `key` up to, but not including, `end`. */
 export type PlanPermission =

@@ -1,9 +1,9 @@
 // The plan as plain values, with all defaults. schema.ts defines it, parse.ts reads it, print.ts writes it.
 
 import type * as z from 'zod';
-import { canonicalHost, httpsUrl, isIpAddress, isUnspecified, isWildcardName } from './address.js';
-import type { DeepReadonly, planSchema } from './schema.js';
-import { defaultPki, planVersion } from './values.js';
+import { canonicalHost, httpsUrl, isIpAddress, isUnspecified, isWildcardName } from './address.ts';
+import type { DeepReadonly, planSchema } from './schema.ts';
+import { defaultPki, planVersion } from './values.ts';
 
 export type Plan = DeepReadonly<z.output<typeof planSchema>> & {
   /** No field of the file. Set while members keep their history, because no apply has enabled compaction yet. */

@@ -1,10 +1,10 @@
 // The schema of `cluster.pod`. A kubelet only logs that a static pod is invalid, so Kubernetes' rules are checked here.
 
 import * as z from 'zod';
-import { objectName } from './kubernetes-schema.js';
-import { numberWithRule, stringWithRule } from './operation-schema.js';
-import { patternRule, positiveIntegerRule, type ValidationRule } from './rules.js';
-import { useSettingsHint } from './unit-schema.js';
+import { objectName } from './kubernetes-schema.ts';
+import { numberWithRule, stringWithRule } from './operation-schema.ts';
+import { patternRule, positiveIntegerRule, type ValidationRule } from './rules.ts';
+import { useSettingsHint } from './unit-schema.ts';
 
 const maxEntries = 100;
 const maxTextLength = 2048;

@@ -1,9 +1,9 @@
-import { errorFinding, type PlanFinding, warningFinding } from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import { asRecord, valueAt } from '../util/input.js';
-import { missingOwnerClaims } from './job-claims.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import { type Plan, rootUserAndRole } from './plan.js';
+import { errorFinding, type PlanFinding, warningFinding } from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import { asRecord, valueAt } from '../util/input.ts';
+import { missingOwnerClaims } from './job-claims.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import { type Plan, rootUserAndRole } from './plan.ts';
 
 export const portalChecks: readonly PlanCheck[] = [portalMember, portalCertificate, jobUsers, jobOwners];
 

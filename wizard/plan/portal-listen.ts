@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
-import { quoteValue } from '../util/format.js';
-import { isLoopback, isUnusableAddress } from './address.js';
-import { portRule, type ValidationRule } from './rules.js';
+import { quoteValue } from '../util/format.ts';
+import { isLoopback, isUnusableAddress } from './address.ts';
+import { portRule, type ValidationRule } from './rules.ts';
 
 /** Where the portal listens. */
 export interface ListenAddress {

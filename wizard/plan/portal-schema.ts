@@ -1,12 +1,12 @@
 // The schema of the plan's section `portal`.
 
 import * as z from 'zod';
-import { quoteValue } from '../util/format.js';
-import { hostOfUrl } from './address.js';
-import { numberWithRule, pathSchema, stringWithRule } from './operation-schema.js';
-import { listenRule } from './portal-listen.js';
-import { hostRule, patternRule, portRule, positiveIntegerRule, userNameRule, type ValidationRule } from './rules.js';
-import { defaultJobMinutes, defaultPortal, defaultSignIn } from './values.js';
+import { quoteValue } from '../util/format.ts';
+import { hostOfUrl } from './address.ts';
+import { numberWithRule, pathSchema, stringWithRule } from './operation-schema.ts';
+import { listenRule } from './portal-listen.ts';
+import { hostRule, patternRule, portRule, positiveIntegerRule, userNameRule, type ValidationRule } from './rules.ts';
+import { defaultJobMinutes, defaultPortal, defaultSignIn } from './values.ts';
 
 function urlRule(protocols: readonly string[], hint: string): ValidationRule<string> {
   return (value) => {

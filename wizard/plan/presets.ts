@@ -1,4 +1,4 @@
-import type { PlanPermission } from './permissions.js';
+import type { PlanPermission } from './permissions.ts';
 
 interface Preset {
   readonly summary: string;

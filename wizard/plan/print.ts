@@ -1,9 +1,9 @@
 import { Document, isCollection, isMap, isScalar, type Node, Scalar, visit } from 'yaml';
 import { classicalKeyTypes, invisibleCharacters } from '#pki';
-import type { Member, User } from './plan.js';
-import { type Plan, rootUserAndRole } from './plan.js';
-import { defaultPki, runModes } from './values.js';
-import { toFlowYaml } from './yaml-cuts.js';
+import type { Member, User } from './plan.ts';
+import { type Plan, rootUserAndRole } from './plan.ts';
+import { defaultPki, runModes } from './values.ts';
+import { toFlowYaml } from './yaml-cuts.ts';
 
 // Prints a plan as YAML, with short entries in one line and possible values as comments.
 

@@ -1,6 +1,6 @@
 import { isLeafProfile, leafProfiles, type ProfileChoice } from '#pki';
-import type { KeyType, Plan } from './plan.js';
-import { customProfile } from './schema.js';
+import type { KeyType, Plan } from './plan.ts';
+import { customProfile } from './schema.ts';
 
 // Certificate profiles: the built-in ones and those of the plan.
 

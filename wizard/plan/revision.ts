@@ -1,9 +1,9 @@
 // Reads and sets the `revision` in the text of a plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { valueAt } from '../util/input.js';
-import { replaceAt, withValue } from './yaml-edit.js';
-import { readYamlValue } from './yaml-text.js';
+import { valueAt } from '../util/input.ts';
+import { replaceAt, withValue } from './yaml-edit.ts';
+import { readYamlValue } from './yaml-text.ts';
 
 /** A plan without the field has revision 0. The plan need not be valid. */
 export function revisionOf(text: string): number {

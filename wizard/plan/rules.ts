@@ -9,10 +9,10 @@ import {
   peerNameIn,
   tokenUriProblems,
 } from '#pki';
-import type { Finding } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
-import { isUnspecified, isUnusableAddress, isWildcardName } from './address.js';
-import { checkConfusableName } from './look-alikes.js';
+import type { Finding } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
+import { isUnspecified, isUnusableAddress, isWildcardName } from './address.ts';
+import { checkConfusableName } from './look-alikes.ts';
 
 // Rules for single values. The plan file and the wizard's questions use the same ones.
 

@@ -7,12 +7,12 @@ import {
   type PlanPath,
   unusedFieldFinding,
   warningFinding,
-} from '../util/errors/finding.js';
-import { valueAt } from '../util/input.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import { parseQuantity } from './pod-schema.js';
-import { firstSystemdWith, unitSections } from './unit-names.js';
-import { isTrue } from './unit-values.js';
+} from '../util/errors/finding.ts';
+import { valueAt } from '../util/input.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import { parseQuantity } from './pod-schema.ts';
+import { firstSystemdWith, unitSections } from './unit-names.ts';
+import { isTrue } from './unit-values.ts';
 
 export const runtimeChecks: readonly PlanCheck[] = [
   checkUnits,

@@ -1,10 +1,10 @@
 import * as z from 'zod';
-import { errorFinding, type PlanFinding, type PlanPath } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
-import { valueAt } from '../util/input.js';
-import { findClosestMatch } from '../util/nearest.js';
-import { absentFieldHint } from './absent-fields.js';
-import { planSchema } from './schema.js';
+import { errorFinding, type PlanFinding, type PlanPath } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
+import { valueAt } from '../util/input.ts';
+import { findClosestMatch } from '../util/nearest.ts';
+import { absentFieldHint } from './absent-fields.ts';
+import { planSchema } from './schema.ts';
 
 // Converts zod's issues to messages about the plan.
 

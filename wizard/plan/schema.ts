@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import { type CustomProfile, profileProblems } from '#pki';
-import { manualPath } from '../version.js';
-import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-schema.js';
+import { manualPath } from '../version.ts';
+import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernetes-schema.ts';
 import {
   adminsSchema,
   numberWithRule,
@@ -11,10 +11,10 @@ import {
   sshSchema,
   stringWithRule,
   upkeepSchema,
-} from './operation-schema.js';
-import { type PlanPermission, validateKeyRange } from './permissions.js';
-import { podSchema } from './pod-schema.js';
-import { portalSchema } from './portal-schema.js';
+} from './operation-schema.ts';
+import { type PlanPermission, validateKeyRange } from './permissions.ts';
+import { podSchema } from './pod-schema.ts';
+import { portalSchema } from './portal-schema.ts';
 import {
   caCertificatesRule,
   certificateDaysRule,
@@ -32,7 +32,7 @@ import {
   roleNameRule,
   storeUserRule,
   userNameRule,
-} from './rules.js';
+} from './rules.ts';
 import {
   dataDirRule,
   etcdPathRule,
@@ -40,9 +40,9 @@ import {
   instanceRule,
   listenAddressRule,
   withSizesInBytes,
-} from './settings-rules.js';
-import { systemdSchema } from './unit-schema.js';
-import { expiryRule } from './until.js';
+} from './settings-rules.ts';
+import { systemdSchema } from './unit-schema.ts';
+import { expiryRule } from './until.ts';
 import {
   accessTypes,
   applicationNames,
@@ -53,7 +53,7 @@ import {
   keyTypes,
   planVersion,
   runModes,
-} from './values.js';
+} from './values.ts';
 
 /** Makes a parsed value recursively read-only. */
 export type DeepReadonly<T> = { readonly [Name in keyof T]: DeepReadonly<T[Name]> };

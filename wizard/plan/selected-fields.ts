@@ -1,9 +1,9 @@
 // Combines two versions of a plan, for a command that applies only some of the pending edits. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { valueAt } from '../util/input.js';
-import { replaceAt, withValue } from './yaml-edit.js';
-import { readYamlValue } from './yaml-text.js';
+import { valueAt } from '../util/input.ts';
+import { replaceAt, withValue } from './yaml-edit.ts';
+import { readYamlValue } from './yaml-text.ts';
 
 /** A section of the plan, or a field within it: `['access']`, `['pki', 'keyType']`. */
 export type FieldPath = readonly string[];

@@ -1,9 +1,9 @@
 // Chooses the addresses of members from what their servers report. Pure.
 
 import { isIPv4 } from 'node:net';
-import { canonicalHost, isLoopback } from './address.js';
-import type { Member } from './plan.js';
-import { hostRule } from './rules.js';
+import { canonicalHost, isLoopback } from './address.ts';
+import type { Member } from './plan.ts';
+import { hostRule } from './rules.ts';
 
 export interface ServerNetwork {
   /** The host name or address that ssh connects to. */

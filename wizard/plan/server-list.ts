@@ -2,12 +2,12 @@
 
 import { isIP, isIPv6 } from 'node:net';
 import { resolve } from 'node:path';
-import { WizardError } from '../util/errors/errors.js';
-import { quoteValue } from '../util/format.js';
-import { urlHost } from './address.js';
-import { sshArgumentSchema, sshSchema } from './operation-schema.js';
-import type { Plan } from './plan.js';
-import { hostRule, memberNameRule, portRule } from './rules.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { quoteValue } from '../util/format.ts';
+import { urlHost } from './address.ts';
+import { sshArgumentSchema, sshSchema } from './operation-schema.ts';
+import type { Plan } from './plan.ts';
+import { hostRule, memberNameRule, portRule } from './rules.ts';
 
 export interface TypedServer {
   /** The argument for ssh. */

@@ -1,7 +1,7 @@
 // The account that runs the members' units: `User` and `Group` in `cluster.systemd.Service`.
 
 import { directiveValues, type ServiceAccount } from '#templates';
-import { type Plan, serviceName } from './plan.js';
+import { type Plan, serviceName } from './plan.ts';
 
 export const accountField = 'cluster.systemd.Service.User';
 

@@ -9,14 +9,14 @@ import {
   type PlanPath,
   unusedFieldFinding,
   warningFinding,
-} from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
-import { didYouMean } from '../util/nearest.js';
-import { noWalFolderHint } from './absent-fields.js';
-import { isLoopback } from './address.js';
-import { covers, listenerFlags, mergeListeners, ownListeners, parseListener, splitUrls } from './listeners.js';
-import type { PlanCheck, PlanParts } from './parts.js';
-import { type EngineName, type Settings, serviceName } from './plan.js';
+} from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
+import { didYouMean } from '../util/nearest.ts';
+import { noWalFolderHint } from './absent-fields.ts';
+import { isLoopback } from './address.ts';
+import { covers, listenerFlags, mergeListeners, ownListeners, parseListener, splitUrls } from './listeners.ts';
+import type { PlanCheck, PlanParts } from './parts.ts';
+import { type EngineName, type Settings, serviceName } from './plan.ts';
 
 export const settingsChecks: readonly PlanCheck[] = [
   clusterSettings,

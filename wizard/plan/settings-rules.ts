@@ -1,8 +1,8 @@
 import { isAbsolute, normalize } from 'node:path/posix';
-import type { Finding } from '../util/errors/finding.js';
-import { quoteValue } from '../util/format.js';
-import { isIpAddress, isUnusableAddress } from './address.js';
-import { patternRule, type ValidationRule } from './rules.js';
+import type { Finding } from '../util/errors/finding.ts';
+import { quoteValue } from '../util/format.ts';
+import { isIpAddress, isUnusableAddress } from './address.ts';
+import { patternRule, type ValidationRule } from './rules.ts';
 
 // Validation rules for the values that configure where and how a member runs.
 

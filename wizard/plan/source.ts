@@ -1,12 +1,12 @@
 import { type Document, isAlias, isMap, isNode, isScalar, isSeq, type Node } from 'yaml';
 import type { z } from 'zod';
-import { WizardError } from '../util/errors/errors.js';
-import type { PlanFinding, PlanPath } from '../util/errors/finding.js';
-import { errorFinding } from '../util/errors/finding.js';
-import { pluralize } from '../util/format.js';
-import { planSchema } from './schema.js';
-import { schemaFindings } from './schema-findings.js';
-import { type ParsedYaml, readYaml, readYamlHead, readYamlValue } from './yaml-text.js';
+import { WizardError } from '../util/errors/errors.ts';
+import type { PlanFinding, PlanPath } from '../util/errors/finding.ts';
+import { errorFinding } from '../util/errors/finding.ts';
+import { pluralize } from '../util/format.ts';
+import { planSchema } from './schema.ts';
+import { schemaFindings } from './schema-findings.ts';
+import { type ParsedYaml, readYaml, readYamlHead, readYamlValue } from './yaml-text.ts';
 
 /** Parsed YAML, not yet checked: its value, syntax errors, and the positions of values. */
 export interface PlanSource {

@@ -1,9 +1,9 @@
 // The fields of a plan that a rollback undoes on a host: those that only affect how a member is started.
 
 import { isDeepStrictEqual } from 'node:util';
-import { asRecord } from '../util/input.js';
-import { replaceAt, withValue } from './yaml-edit.js';
-import { readYamlValue } from './yaml-text.js';
+import { asRecord } from '../util/input.ts';
+import { replaceAt, withValue } from './yaml-edit.ts';
+import { readYamlValue } from './yaml-text.ts';
 
 const memberFields = ['settings', 'systemd', 'listen'];
 const clusterFields = ['settings', 'cipherSuites', 'systemd', 'pod', 'image', 'etcdVersion', 'etcdPath'];

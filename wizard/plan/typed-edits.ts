@@ -1,11 +1,11 @@
 // What `--set` means beyond the assignment itself, for `init` and `apply` alike.
 
-import type { WizardError } from '../util/errors/errors.js';
-import { type Finding, formatPlanPath } from '../util/errors/finding.js';
-import { valueAt } from '../util/input.js';
-import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.js';
-import { everyEntry, formatFieldPath } from './field-paths.js';
-import { typedPath } from './server-list.js';
+import type { WizardError } from '../util/errors/errors.ts';
+import { type Finding, formatPlanPath } from '../util/errors/finding.ts';
+import { valueAt } from '../util/input.ts';
+import { applyFieldEdits, editedValue, type FieldEdit } from './field-edits.ts';
+import { everyEntry, formatFieldPath } from './field-paths.ts';
+import { typedPath } from './server-list.ts';
 
 /**
  * Makes the path of an ssh key or configuration file absolute. The first login would resolve it from the current

@@ -2,10 +2,10 @@
 
 import * as z from 'zod';
 import { type Directives, directiveValues, isSingleUnitLine } from '#templates';
-import type { Finding } from '../util/errors/finding.js';
-import { didYouMean } from '../util/nearest.js';
-import { booleanDirectives, directiveNames, type UnitSection, unitSections } from './unit-names.js';
-import { booleanRule, valueRules } from './unit-values.js';
+import type { Finding } from '../util/errors/finding.ts';
+import { didYouMean } from '../util/nearest.ts';
+import { booleanDirectives, directiveNames, type UnitSection, unitSections } from './unit-names.ts';
+import { booleanRule, valueRules } from './unit-values.ts';
 
 const maxLines = 100;
 const maxLineLength = 4096;

@@ -1,7 +1,7 @@
 // The syntax of common directives' values. systemd only logs a value that it can't parse, and starts without it.
 
-import { quoteValue } from '../util/format.js';
-import { patternRule, type ValidationRule } from './rules.js';
+import { quoteValue } from '../util/format.ts';
+import { patternRule, type ValidationRule } from './rules.ts';
 
 type Rule = ValidationRule<string>;
 

@@ -1,9 +1,9 @@
 import type { EndDate } from '#cluster';
 import { dayMs } from '#pki';
-import { command } from '../util/errors/hints.js';
-import { usageError } from '../util/errors/usage.js';
-import { quoteValue } from '../util/format.js';
-import type { ValidationRule } from './rules.js';
+import { command } from '../util/errors/hints.ts';
+import { usageError } from '../util/errors/usage.ts';
+import { quoteValue } from '../util/format.ts';
+import type { ValidationRule } from './rules.ts';
 
 // The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
 

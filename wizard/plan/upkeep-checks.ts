@@ -1,6 +1,6 @@
-import { errorFinding, unusedFieldFinding } from '../util/errors/finding.js';
-import { command } from '../util/errors/hints.js';
-import type { PlanCheck } from './parts.js';
+import { errorFinding, unusedFieldFinding } from '../util/errors/finding.ts';
+import { command } from '../util/errors/hints.ts';
+import type { PlanCheck } from './parts.ts';
 
 const onHosts: PlanCheck = ({ upkeep, run }) =>
   upkeep?.onHosts === true && run !== undefined && run !== 'systemd'

@@ -1,9 +1,9 @@
 // How long the certificates of a plan are valid. docs/reference/security.md explains the trade-off.
 
 import { type LeafRequest, maxLeafDays, type ProfileChoice } from '#pki';
-import { apiServerUser } from './applications.js';
-import { certificateLimit } from './enforcer.js';
-import { hasHostUpkeep, type Plan, type User } from './plan.js';
+import { apiServerUser } from './applications.ts';
+import { certificateLimit } from './enforcer.ts';
+import { hasHostUpkeep, type Plan, type User } from './plan.ts';
 
 export type PlannedValidity = Pick<LeafRequest, 'days' | 'endsWithCa' | 'notAfter'>;
 

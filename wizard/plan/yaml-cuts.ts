@@ -12,9 +12,9 @@ import {
   type YAMLMap,
   type YAMLSeq,
 } from 'yaml';
-import { valueAt } from '../util/input.js';
-import { findBlockList } from './yaml-lists.js';
-import { readYaml, readYamlValue } from './yaml-text.js';
+import { valueAt } from '../util/input.ts';
+import { findBlockList } from './yaml-lists.ts';
+import { readYaml, readYamlValue } from './yaml-text.ts';
 
 // Finds the places in a YAML text to change for setting a field, or adding or removing a list item, so that the rest
 // stays as it is. The exported generators yield texts that the caller has to verify, the likeliest first.

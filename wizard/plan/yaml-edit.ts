@@ -3,8 +3,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { WizardError } from '../util/errors/errors.js';
-import { asRecord, valueAt } from '../util/input.js';
+import { WizardError } from '../util/errors/errors.ts';
+import { asRecord, valueAt } from '../util/input.ts';
 import {
   applyCuts,
   fieldCuts,
@@ -13,10 +13,10 @@ import {
   type Path,
   removalCuts,
   replacementCuts,
-} from './yaml-cuts.js';
-import { findBlockList } from './yaml-lists.js';
-import { unshare } from './yaml-sharing.js';
-import { largeYamlLength, parseYaml, readYamlValue } from './yaml-text.js';
+} from './yaml-cuts.ts';
+import { findBlockList } from './yaml-lists.ts';
+import { unshare } from './yaml-sharing.ts';
+import { largeYamlLength, parseYaml, readYamlValue } from './yaml-text.ts';
 
 /** Copies a value with another value at a path. Undefined deletes a field. */
 export function replaceAt(value: unknown, path: Path, replacement: unknown): unknown {

@@ -2,7 +2,7 @@
 // copy of its own. The rewrites here change the text, but never the value that it parses to.
 
 import { type Alias, isAlias, isCollection, isMap, isNode, isScalar, type Node, visit, type YAMLMap } from 'yaml';
-import { asRecord, valueAt } from '../util/input.js';
+import { asRecord, valueAt } from '../util/input.ts';
 import {
   applyCuts,
   type Cut,
@@ -13,8 +13,8 @@ import {
   type Path,
   rangeOf,
   toFlowYaml,
-} from './yaml-cuts.js';
-import { readYaml } from './yaml-text.js';
+} from './yaml-cuts.ts';
+import { readYaml } from './yaml-text.ts';
 
 /** Prints a value in one line, quoted so that it is also valid within brackets. */
 const toInlineYaml = (value: unknown): string => toFlowYaml([value]).slice(1, -1).trim();

@@ -1,6 +1,6 @@
 import { CORE_SCHEMA, load, mergeTag } from 'js-yaml';
 import { type Document, isAlias, isMap, isNode, isSeq, LineCounter, parseDocument, type YAMLError } from 'yaml';
-import { memoizeRecent } from '../util/cached.js';
+import { memoizeRecent } from '../util/cached.ts';
 
 /** Limits the memory that aliases can expand to. A plan with 10,000 users has fewer values. */
 const maxValues = 1_000_000;

@@ -1,16 +1,16 @@
 // Reads and changes users and roles from the running portal, which has the access history but no plan.
 
 import pLimit from 'p-limit';
-import { byName } from '../access/desired/facts.js';
-import { hasEnded } from '../access/desired/user.js';
-import { type NameClaim, summarizeHistory } from '../access/history/log.js';
-import { endsGrants } from '../access/probes/end-dates.js';
-import { predatesRemoval, timeAfterRemovals } from '../access/records/revocations.js';
-import { oweInStore, readStoredRestarts, settleStoredRestarts } from '../access/restarts/in-store.js';
-import { flattenPhases } from '../access/steps.js';
-import { type AccessSite, findPendingUsers, syncAccess } from '../access/sync.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import type { PortalBase } from './base.js';
+import { byName } from '../access/desired/facts.ts';
+import { hasEnded } from '../access/desired/user.ts';
+import { type NameClaim, summarizeHistory } from '../access/history/log.ts';
+import { endsGrants } from '../access/probes/end-dates.ts';
+import { predatesRemoval, timeAfterRemovals } from '../access/records/revocations.ts';
+import { oweInStore, readStoredRestarts, settleStoredRestarts } from '../access/restarts/in-store.ts';
+import { flattenPhases } from '../access/steps.ts';
+import { type AccessSite, findPendingUsers, syncAccess } from '../access/sync.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import type { PortalBase } from './base.ts';
 
 const timeoutMs = 60_000;
 

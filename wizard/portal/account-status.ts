@@ -1,7 +1,7 @@
 // Reads whether an account is disabled from the columns that directories export.
 
-import { command } from '../util/errors/hints.js';
-import { formatNames, quoteValue } from '../util/format.js';
+import { command } from '../util/errors/hints.ts';
+import { formatNames, quoteValue } from '../util/format.ts';
 
 /** Whether a cell, in lowercase, says that the account is enabled. Undefined if its meaning is unknown. */
 type StatusReader = (cell: string) => boolean | undefined;

@@ -2,10 +2,10 @@
 // store, where a restore does not roll it back.
 
 import { isDeepStrictEqual } from 'node:util';
-import { byName } from '../access/desired/facts.js';
-import { newestAccount } from '../access/desired/sign-in.js';
-import { summarizeHistory } from '../access/history/log.js';
-import type { AccountFiles } from '../access/records/account-files.js';
+import { byName } from '../access/desired/facts.ts';
+import { newestAccount } from '../access/desired/sign-in.ts';
+import { summarizeHistory } from '../access/history/log.ts';
+import type { AccountFiles } from '../access/records/account-files.ts';
 import {
   accountKey,
   isFromAccessRequest,
@@ -13,12 +13,12 @@ import {
   readPortalRecords,
   replacePortalRecord,
   unreadableRecordRevision,
-} from '../access/records/people.js';
-import { recordKeyId } from '../access/records/sealed.js';
-import { mapConcurrent } from '../util/concurrent.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { PortalAccess } from './access.js';
-import type { PortalBase } from './base.js';
+} from '../access/records/people.ts';
+import { recordKeyId } from '../access/records/sealed.ts';
+import { mapConcurrent } from '../util/concurrent.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { PortalAccess } from './access.ts';
+import type { PortalBase } from './base.ts';
 
 type Context = PortalBase & { readonly access: PortalAccess };
 

@@ -1,7 +1,7 @@
-import type { PortalFiles } from './files.js';
-import type { PortalHistory } from './history.js';
-import type { CertificateRegistry } from './register.js';
-import type { ConnectedStore } from './store-connection.js';
+import type { PortalFiles } from './files.ts';
+import type { PortalHistory } from './history.ts';
+import type { CertificateRegistry } from './register.ts';
+import type { ConnectedStore } from './store-connection.ts';
 
 /** Writes an event to the portal's log. */
 export type Log = (event: string, details: Readonly<Record<string, unknown>>) => void;

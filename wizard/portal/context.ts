@@ -1,6 +1,6 @@
-import type { PortalAccess } from './access.js';
-import type { SignInAccounts } from './accounts.js';
-import type { PortalBase } from './base.js';
+import type { PortalAccess } from './access.ts';
+import type { SignInAccounts } from './accounts.ts';
+import type { PortalBase } from './base.ts';
 
 /** What the parts of a running portal share. */
 export interface PortalContext extends PortalBase {

@@ -1,6 +1,6 @@
 // Reads a spreadsheet's column of dates, in every spelling that has one meaning.
 
-import { fullYear, spreadsheetDay } from './spreadsheet-dates.js';
+import { fullYear, spreadsheetDay } from './spreadsheet-dates.ts';
 
 /** The languages whose names of months and weekdays are recognised. */
 const languages = 'en de fr es it pt nl sv da nb fi pl cs ru uk tr'.split(' ');

@@ -1,4 +1,4 @@
-import { WizardError } from '../util/errors/errors.js';
+import { WizardError } from '../util/errors/errors.ts';
 
 /** A response header for clients, which must not depend on a message's wording. */
 export const refusalHeader = 'quorate-refusal';

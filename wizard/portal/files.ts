@@ -2,14 +2,14 @@ import { createPrivateKey } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { ClientAuthority, isKeyPair, readCertificates, readRevocationList, readText } from '#pki';
-import { parsePortalKeyFile } from '../access/records/key-file.js';
-import { recordKeyId, recordKeyIn, recordKeyOf } from '../access/records/sealed.js';
-import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.js';
-import { portalFiles, providerCaFile } from '../dir/layout.js';
-import { type PortalEndpoint, readPortalEndpoint } from '../operations/portal/contact.js';
-import { WizardError } from '../util/errors/errors.js';
-import type { DeviceKeyType } from './device-keys.js';
-import { deriveSigningKey, type SigningKey } from './signed-renewal.js';
+import { parsePortalKeyFile } from '../access/records/key-file.ts';
+import { recordKeyId, recordKeyIn, recordKeyOf } from '../access/records/sealed.ts';
+import { oidcCaFiles, type PortalFile, readPortalFile } from '../artifacts/portal.ts';
+import { portalFiles, providerCaFile } from '../dir/layout.ts';
+import { type PortalEndpoint, readPortalEndpoint } from '../operations/portal/contact.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import type { DeviceKeyType } from './device-keys.ts';
+import { deriveSigningKey, type SigningKey } from './signed-renewal.ts';
 
 /** A key of the portal's CA, with the keys that sign the responses to its kits. */
 export interface PortalIssuer {

@@ -4,11 +4,11 @@ import {
   mergeHistories,
   type NewAccessEvent,
   stampEvents,
-} from '../access/history/events.js';
-import type { HistoryFile } from '../access/history/file.js';
-import { activeGrants, type RoleGrant } from '../access/history/grants.js';
-import { exchangeEvents, storeEvents } from '../access/records/history.js';
-import type { EncryptedStore } from '../access/records/sealed.js';
+} from '../access/history/events.ts';
+import type { HistoryFile } from '../access/history/file.ts';
+import { activeGrants, type RoleGrant } from '../access/history/grants.ts';
+import { exchangeEvents, storeEvents } from '../access/records/history.ts';
+import type { EncryptedStore } from '../access/records/sealed.ts';
 
 /** The running portal's copy of the access history. */
 export class PortalHistory {

@@ -2,9 +2,9 @@
 
 import { CsvError, parse } from 'csv-parse/sync';
 import { decodeTextLossy, readBytes } from '#pki';
-import type { Invitee } from '../operations/users/invitees.js';
-import { confusableSkeleton } from '../plan/look-alikes.js';
-import { userNameRule } from '../plan/rules.js';
+import type { Invitee } from '../operations/users/invitees.ts';
+import { confusableSkeleton } from '../plan/look-alikes.ts';
+import { userNameRule } from '../plan/rules.ts';
 import {
   describeAmbiguousDuration,
   expiryRule,
@@ -12,14 +12,14 @@ import {
   parseDuration,
   parseExpiry,
   resolveEndDate,
-} from '../plan/until.js';
-import { WizardError } from '../util/errors/errors.js';
-import { command } from '../util/errors/hints.js';
-import { quoteValue } from '../util/format.js';
-import { didYouMean } from '../util/nearest.js';
-import { accountStatusOf, disabledAccountWarnings, isStatusHeading } from './account-status.js';
-import { createDateReader } from './date-column.js';
-import { mayBeFutureDate } from './spreadsheet-dates.js';
+} from '../plan/until.ts';
+import { WizardError } from '../util/errors/errors.ts';
+import { command } from '../util/errors/hints.ts';
+import { quoteValue } from '../util/format.ts';
+import { didYouMean } from '../util/nearest.ts';
+import { accountStatusOf, disabledAccountWarnings, isStatusHeading } from './account-status.ts';
+import { createDateReader } from './date-column.ts';
+import { mayBeFutureDate } from './spreadsheet-dates.ts';
 
 const maxBytes = 1024 * 1024;
 const maxInvitees = 1_000;

@@ -1,17 +1,17 @@
 import type { KeyObject } from 'node:crypto';
 import { ClusterError } from '#cluster';
-import { summarizeHistory, unloggedUser } from '../access/history/log.js';
-import { deviceIdOf } from '../access/records/devices.js';
-import type { IssuedCertificate } from '../access/records/invitations.js';
-import { enrolmentTime } from '../access/records/revocations.js';
-import { recordKeyId, storeCallOptions } from '../access/records/sealed.js';
-import { type EffectivePermissions, readRolePermissions } from '../members/client/permissions.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import { formatEndDate } from '../plan/until.js';
-import type { WizardError } from '../util/errors/errors.js';
-import type { PortalContext } from './context.js';
-import { EnrolmentError } from './errors.js';
-import type { PortalIssuer } from './files.js';
+import { summarizeHistory, unloggedUser } from '../access/history/log.ts';
+import { deviceIdOf } from '../access/records/devices.ts';
+import type { IssuedCertificate } from '../access/records/invitations.ts';
+import { enrolmentTime } from '../access/records/revocations.ts';
+import { recordKeyId, storeCallOptions } from '../access/records/sealed.ts';
+import { type EffectivePermissions, readRolePermissions } from '../members/client/permissions.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import { formatEndDate } from '../plan/until.ts';
+import type { WizardError } from '../util/errors/errors.ts';
+import type { PortalContext } from './context.ts';
+import { EnrolmentError } from './errors.ts';
+import type { PortalIssuer } from './files.ts';
 
 type Origin = Pick<
   IssuedCertificate,

@@ -10,13 +10,13 @@ import {
   quotePowerShell,
   templateFile,
 } from '#templates';
-import { readableExample } from '../access/example.js';
-import { formatPermissions } from '../access/format-keys.js';
-import type { EffectivePermissions } from '../members/client/permissions.js';
-import { portalLink } from '../operations/portal/contact.js';
-import { withShellVariables } from '../operations/portal/script.js';
-import type { DeviceKeyType } from './device-keys.js';
-import type { PortalFiles } from './files.js';
+import { readableExample } from '../access/example.ts';
+import { formatPermissions } from '../access/format-keys.ts';
+import type { EffectivePermissions } from '../members/client/permissions.ts';
+import { portalLink } from '../operations/portal/contact.ts';
+import { withShellVariables } from '../operations/portal/script.ts';
+import type { DeviceKeyType } from './device-keys.ts';
+import type { PortalFiles } from './files.ts';
 
 /** A user with a new certificate. */
 interface Holder {

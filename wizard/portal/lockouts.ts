@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import { authorityState, type Ledger, readTextIfPresent } from '#pki';
-import { certificateDeviceId } from '../access/records/devices.js';
-import type { IssuedCertificate } from '../access/records/invitations.js';
-import { parsePortalKeyFile } from '../access/records/key-file.js';
-import { isFromAccessRequest } from '../access/records/people.js';
-import { predatesRemoval } from '../access/records/revocations.js';
-import { hasPortal, synchronizePortal } from '../access/records/synchronize.js';
-import { withDirLedger } from '../dir/authority.js';
-import { portalFiles, portalFolder } from '../dir/layout.js';
-import { listCaFolders } from '../dir/rotation-stage.js';
-import { validUserCertificates } from '../operations/credentials/certificates.js';
-import { portalLink, readPortalEndpoint } from '../operations/portal/contact.js';
-import type { Plan } from '../plan/plan.js';
-import { invitedUsersOf } from '../plan/plan.js';
-import { command } from '../util/errors/hints.js';
+import { certificateDeviceId } from '../access/records/devices.ts';
+import type { IssuedCertificate } from '../access/records/invitations.ts';
+import { parsePortalKeyFile } from '../access/records/key-file.ts';
+import { isFromAccessRequest } from '../access/records/people.ts';
+import { predatesRemoval } from '../access/records/revocations.ts';
+import { hasPortal, synchronizePortal } from '../access/records/synchronize.ts';
+import { withDirLedger } from '../dir/authority.ts';
+import { portalFiles, portalFolder } from '../dir/layout.ts';
+import { listCaFolders } from '../dir/rotation-stage.ts';
+import { validUserCertificates } from '../operations/credentials/certificates.ts';
+import { portalLink, readPortalEndpoint } from '../operations/portal/contact.ts';
+import type { Plan } from '../plan/plan.ts';
+import { invitedUsersOf } from '../plan/plan.ts';
+import { command } from '../util/errors/hints.ts';
 
 // Which users of the portal lose access when the old CA is dropped.
 

@@ -1,22 +1,22 @@
 // Chooses where the portal runs when a command adds it to the plan.
 
 import { listFolder } from '#pki';
-import { findExistingPortalFolder } from '../access/records/existing-portal.js';
-import { isNameIssuable } from '../certificates/plan-edits.js';
-import { portalFiles } from '../dir/layout.js';
-import type { PlanEdit } from '../dir/plan-draft.js';
-import { noEdit } from '../dir/plan-draft.js';
-import type { Session } from '../dir/session.js';
-import { runtimeFor } from '../members/runtime/runtimes.js';
-import { isOwnHost } from '../members/runtime/ssh/this-machine.js';
-import { reopenWorkspace, type Workspace } from '../members/workspace.js';
-import { changePlan } from '../operations/change-plan.js';
-import { invalidUserError } from '../operations/users/refusals.js';
-import { withPortal } from '../plan/edit-text.js';
-import type { Plan, PortalSettings, RunMode } from '../plan/plan.js';
-import { canRunPortal } from '../plan/portal-check.js';
-import { defaultPortal, newPortalGraceDays } from '../plan/values.js';
-import { detectHostAddress } from '../util/host-address.js';
+import { findExistingPortalFolder } from '../access/records/existing-portal.ts';
+import { isNameIssuable } from '../certificates/plan-edits.ts';
+import { portalFiles } from '../dir/layout.ts';
+import type { PlanEdit } from '../dir/plan-draft.ts';
+import { noEdit } from '../dir/plan-draft.ts';
+import type { Session } from '../dir/session.ts';
+import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { isOwnHost } from '../members/runtime/ssh/this-machine.ts';
+import { reopenWorkspace, type Workspace } from '../members/workspace.ts';
+import { changePlan } from '../operations/change-plan.ts';
+import { invalidUserError } from '../operations/users/refusals.ts';
+import { withPortal } from '../plan/edit-text.ts';
+import type { Plan, PortalSettings, RunMode } from '../plan/plan.ts';
+import { canRunPortal } from '../plan/portal-check.ts';
+import { defaultPortal, newPortalGraceDays } from '../plan/values.ts';
+import { detectHostAddress } from '../util/host-address.ts';
 
 /** `port` applies only to a new portal. */
 export interface PortalPlacement {

@@ -4,12 +4,12 @@ import {
   latestCertificateByDevice,
   obsoleteRecords,
   renewableUntil,
-} from '../access/records/devices.js';
-import type { IssuedCertificate, PortalRecords } from '../access/records/invitations.js';
-import type { Journal } from '../access/records/journal.js';
-import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../access/records/revocations.js';
-import type { PortalSettings } from '../plan/plan.js';
-import { certificateRejectedError } from './errors.js';
+} from '../access/records/devices.ts';
+import type { IssuedCertificate, PortalRecords } from '../access/records/invitations.ts';
+import type { Journal } from '../access/records/journal.ts';
+import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../access/records/revocations.ts';
+import type { PortalSettings } from '../plan/plan.ts';
+import { certificateRejectedError } from './errors.ts';
 
 interface RegisterOptions {
   /** Undefined if the portal has no writable folder. */

@@ -1,10 +1,10 @@
 // What a user is told about their last request for another role.
 
 import { dayMs } from '#pki';
-import type { AccessEvent } from '../access/history/events.js';
-import { readWaitingRequests } from '../access/records/decisions.js';
-import { quoteIfNeeded } from '../util/format.js';
-import type { PortalContext } from './context.js';
+import type { AccessEvent } from '../access/history/events.ts';
+import { readWaitingRequests } from '../access/records/decisions.ts';
+import { quoteIfNeeded } from '../util/format.ts';
+import type { PortalContext } from './context.ts';
 
 const shownMs = 30 * dayMs;
 

@@ -1,4 +1,4 @@
-import { newTicket } from './codes.js';
+import { newTicket } from './codes.ts';
 
 /**
  * Short-lived values in memory, keyed by a random ticket. The oldest is evicted when the limit is reached.

@@ -3,7 +3,7 @@
 // implement the same format.
 
 import { createECDH, createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto';
-import { type DeviceKeyType, deviceCurves } from './device-keys.js';
+import { type DeviceKeyType, deviceCurves } from './device-keys.ts';
 
 export const noncePath = '/renew/nonce';
 export const signedRenewalPath = '/renew/kit/signed';

@@ -1,11 +1,11 @@
 import { createPublicKey } from 'node:crypto';
 import { EtcdClient } from '#cluster';
 import { dayMs, generateKey, keyToPem } from '#pki';
-import { PortalRecords } from '../access/records/invitations.js';
-import { EncryptedStore } from '../access/records/sealed.js';
-import type { TlsCredentials } from '../members/client/pages.js';
-import { rootUserAndRole } from '../plan/plan.js';
-import type { PortalFiles } from './files.js';
+import { PortalRecords } from '../access/records/invitations.ts';
+import { EncryptedStore } from '../access/records/sealed.ts';
+import type { TlsCredentials } from '../members/client/pages.ts';
+import { rootUserAndRole } from '../plan/plan.ts';
+import type { PortalFiles } from './files.ts';
 
 /** The portal's own certificate is replaced after half of this time. */
 const ownDays = 1;

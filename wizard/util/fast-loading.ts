@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { enableCompileCache, registerHooks } from 'node:module';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { version } from '../version.js';
+import { version } from '../version.ts';
 
 export const cacheFolder = (): string => join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'quorate');
 

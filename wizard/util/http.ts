@@ -4,7 +4,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, request as requestPlain
 import { type RequestOptions, request as requestTls } from 'node:https';
 import { checkServerIdentity, TLSSocket } from 'node:tls';
 import { getProxyForUrl } from 'proxy-from-env';
-import { readAtMost } from './input.js';
+import { readAtMost } from './input.ts';
 
 export interface HttpRequest extends RequestOptions {
   readonly body?: string | Uint8Array | undefined;
@@ -28,7 +28,7 @@ export interface HttpResponse {
 async function routeOf(url: URL, given: HttpRequest['proxy'], signal: AbortSignal): Promise<RequestOptions> {
   const proxy = given ?? (!/^(localhost|127\.[\d.]+|\[::1\])$/.test(url.hostname) && getProxyForUrl(url.href));
   if (!proxy) return { agent: false };
-  const { ProxyAgent } = await import('./proxy-agent.js');
+  const { ProxyAgent } = await import('./proxy-agent.ts');
   return {
     // Destroying the request does not close a connection to a proxy that has not responded.
     agent: new ProxyAgent(proxy, { signal }),

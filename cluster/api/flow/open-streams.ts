@@ -1,8 +1,8 @@
-import { grpcCodes } from '../../errors.js';
-import { electionMethods, lockMethods } from '../../wire/services.js';
-import type { ServedMethod } from '../context.js';
-import type { Status } from '../grpc-headers.js';
-import { maxCallsPerConnection, type StreamLimits } from '../limits.js';
+import { grpcCodes } from '../../errors.ts';
+import { electionMethods, lockMethods } from '../../wire/services.ts';
+import type { ServedMethod } from '../context.ts';
+import type { Status } from '../grpc-headers.ts';
+import { maxCallsPerConnection, type StreamLimits } from '../limits.ts';
 
 const waitingPaths: ReadonlySet<string> = new Set([lockMethods.lock.path, electionMethods.campaign.path]);
 

@@ -1,6 +1,6 @@
-import { ClusterError } from '../../errors.js';
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import { closeStalled, type ResponseClient, stallRounds, type UnreadResponseLimits } from './stalls.js';
+import { ClusterError } from '../../errors.ts';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import { closeStalled, type ResponseClient, stallRounds, type UnreadResponseLimits } from './stalls.ts';
 
 /** The bytes reserved by a connection's small ranges, or by its large ones. */
 interface Lane {

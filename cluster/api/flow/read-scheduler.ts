@@ -1,7 +1,7 @@
-import { ClusterError } from '../../errors.js';
-import { maxTurnMs, type TurnBudget, turnBudget } from '../../turn-budget.js';
-import type { CallContext } from '../context.js';
-import { type ReadQueue, UnreadResponses } from './unread-responses.js';
+import { ClusterError } from '../../errors.ts';
+import { maxTurnMs, type TurnBudget, turnBudget } from '../../turn-budget.ts';
+import type { CallContext } from '../context.ts';
+import { type ReadQueue, UnreadResponses } from './unread-responses.ts';
 
 /** After a read that takes at least this long, the next read of the same queue waits for the turn budget. */
 const largeMs = 0.25;

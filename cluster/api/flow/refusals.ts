@@ -1,6 +1,6 @@
-import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
-import type { RateLimitedLog } from '../../logger.js';
-import type { Status } from '../grpc-headers.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.ts';
+import type { RateLimitedLog } from '../../logger.ts';
+import type { Status } from '../grpc-headers.ts';
 
 /** The error texts of limits that etcd reports with a status other than ResourceExhausted. */
 const limitTexts: ReadonlySet<string> = new Set(

@@ -1,6 +1,6 @@
-import type { KeyRange, KeyValue, Operation, OperationResult } from '../../operations/kv.js';
-import type { CallContext } from '../context.js';
-import { maxPendingResultKeys, minTrackedResponseBytes } from './unread-responses.js';
+import type { KeyRange, KeyValue, Operation, OperationResult } from '../../operations/kv.ts';
+import type { CallContext } from '../context.ts';
+import { maxPendingResultKeys, minTrackedResponseBytes } from './unread-responses.ts';
 
 /** Minimum size of a key-value message besides key and value. */
 const keyBytes = 20;

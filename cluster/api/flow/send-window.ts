@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { minTrackedResponseBytes, type UnreadResponses } from './unread-responses.js';
+import { minTrackedResponseBytes, type UnreadResponses } from './unread-responses.ts';
 
 const maxWindowBytes = 16 * 1024 ** 2;
 /**

@@ -1,4 +1,4 @@
-import type { Logger } from '../../logger.js';
+import type { Logger } from '../../logger.ts';
 
 // What the two response budgets share: their limits, and the treatment of clients that stop reading.
 

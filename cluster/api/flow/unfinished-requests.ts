@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
-import { grpcCodes } from '../../errors.js';
-import { GrowingBuffer } from '../../wire/grpc-frames.js';
-import type { Status } from '../grpc-headers.js';
+import { grpcCodes } from '../../errors.ts';
+import { GrowingBuffer } from '../../wire/grpc-frames.ts';
+import type { Status } from '../grpc-headers.ts';
 
 /** The status for a connection with many unfinished requests, while the limit for all connections is exceeded. */
 export const requestBufferFullStatus: Status = {

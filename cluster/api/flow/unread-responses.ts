@@ -1,7 +1,7 @@
-import type { Logger } from '../../logger.js';
-import { Semaphore } from '../../operations/semaphore.js';
-import { RangeBudget } from './range-budget.js';
-import { closeStalled, stallRounds, type UnreadResponseLimits } from './stalls.js';
+import type { Logger } from '../../logger.ts';
+import { Semaphore } from '../../operations/semaphore.ts';
+import { RangeBudget } from './range-budget.ts';
+import { closeStalled, stallRounds, type UnreadResponseLimits } from './stalls.ts';
 
 /**
  * How many keys the proposed writes of one connection may return. The response to an applied write is always sent, so

@@ -1,12 +1,12 @@
 import { constants, type IncomingHttpHeaders, type OutgoingHttpHeaders, type ServerHttp2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
-import { grpcCodes } from '../../errors.js';
-import { EncodedChunks } from '../../wire/method.js';
-import { type ClientCertificate, ServerCall } from '../context.js';
-import type { UnreadResponses } from '../flow/unread-responses.js';
-import { okTrailers, responseHeaders, type Status, trailersOf } from '../grpc-headers.js';
-import { responseChunkBytes } from '../limits.js';
-import type { Connection } from './connection.js';
+import { grpcCodes } from '../../errors.ts';
+import { EncodedChunks } from '../../wire/method.ts';
+import { type ClientCertificate, ServerCall } from '../context.ts';
+import type { UnreadResponses } from '../flow/unread-responses.ts';
+import { okTrailers, responseHeaders, type Status, trailersOf } from '../grpc-headers.ts';
+import { responseChunkBytes } from '../limits.ts';
+import type { Connection } from './connection.ts';
 
 const withTrailers = { waitForTrailers: true };
 const withoutMore = { endStream: true };

@@ -1,16 +1,16 @@
 import { constants, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
-import { remoteHostPort } from '../../address.js';
-import type { RateLimitedLog } from '../../logger.js';
-import { type ClientCertificate, verifiedClientCertificate } from '../context.js';
-import { OpenStreams, type StreamBudget } from '../flow/open-streams.js';
-import { logRefusal } from '../flow/refusals.js';
-import { type Rate, TokenBucket } from '../flow/token-bucket.js';
-import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
-import type { Status } from '../grpc-headers.js';
-import { cancellationLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.js';
-import { isDisconnected, TerminationDetector } from './termination.js';
+import { remoteHostPort } from '../../address.ts';
+import type { RateLimitedLog } from '../../logger.ts';
+import { type ClientCertificate, verifiedClientCertificate } from '../context.ts';
+import { OpenStreams, type StreamBudget } from '../flow/open-streams.ts';
+import { logRefusal } from '../flow/refusals.ts';
+import { type Rate, TokenBucket } from '../flow/token-bucket.ts';
+import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.ts';
+import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.ts';
+import type { Status } from '../grpc-headers.ts';
+import { cancellationLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.ts';
+import { isDisconnected, TerminationDetector } from './termination.ts';
 
 /** A long-running call that the server can abort. */
 interface LastingCall {

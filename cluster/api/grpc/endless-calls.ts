@@ -1,7 +1,7 @@
-import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
-import type { ServedMethod, ServerCall } from '../context.js';
-import type { Status } from '../grpc-headers.js';
-import { drainLimits } from '../limits.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.ts';
+import type { ServedMethod, ServerCall } from '../context.ts';
+import type { Status } from '../grpc-headers.ts';
+import { drainLimits } from '../limits.ts';
 
 const stopped = toGrpcStatus(new ClusterError('stopped', 'this member is stopping'));
 

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
-import { ClusterError } from '../../errors.js';
-import { FrameReader } from '../../wire/grpc-frames.js';
+import { ClusterError } from '../../errors.ts';
+import { FrameReader } from '../../wire/grpc-frames.ts';
 import {
   coalesceChunks,
   PartialRequest,
   type PartialRequestCounter,
   requestBufferFullStatus,
-} from '../flow/unfinished-requests.js';
-import { framingErrorStatus, type Status, truncatedRequestStatus } from '../grpc-headers.js';
+} from '../flow/unfinished-requests.ts';
+import { framingErrorStatus, type Status, truncatedRequestStatus } from '../grpc-headers.ts';
 
 interface Taker {
   resolve(result: IteratorResult<Buffer, undefined>): void;

@@ -1,8 +1,8 @@
-import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
-import type { Logger } from '../../logger.js';
-import type { MethodMetrics, Metrics } from '../../metrics.js';
-import { EncodedChunks, type Method } from '../../wire/method.js';
-import { type Audit, AuditedStream } from '../audit.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.ts';
+import type { Logger } from '../../logger.ts';
+import type { MethodMetrics, Metrics } from '../../metrics.ts';
+import { EncodedChunks, type Method } from '../../wire/method.ts';
+import { type Audit, AuditedStream } from '../audit.ts';
 import type {
   BidirectionalHandler,
   Handler,
@@ -10,10 +10,10 @@ import type {
   ServedMethod,
   ServerCall,
   StreamHandler,
-} from '../context.js';
-import { unmarshalErrorStatus } from '../grpc-headers.js';
-import type { RequestRunner } from '../services/request-runner.js';
-import type { SlowRequestLog } from '../services/slow-requests.js';
+} from '../context.ts';
+import { unmarshalErrorStatus } from '../grpc-headers.ts';
+import type { RequestRunner } from '../services/request-runner.ts';
+import type { SlowRequestLog } from '../services/slow-requests.ts';
 
 // The three kinds of gRPC methods that etcd uses. Each decodes the request, calls the handler and encodes the response.
 

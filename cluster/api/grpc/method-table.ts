@@ -1,6 +1,6 @@
-import { grpcCodes } from '../../errors.js';
-import type { Logger } from '../../logger.js';
-import type { Method } from '../../wire/method.js';
+import { grpcCodes } from '../../errors.ts';
+import type { Logger } from '../../logger.ts';
+import type { Method } from '../../wire/method.ts';
 import {
   authMethods,
   clusterMethods,
@@ -11,25 +11,25 @@ import {
   lockMethods,
   maintenanceMethods,
   watchMethods,
-} from '../../wire/services.js';
-import { Audit } from '../audit.js';
-import type { Handler, ServedMethod } from '../context.js';
-import type { Status } from '../grpc-headers.js';
-import { grpcOverheadBytes } from '../limits.js';
-import { authHandlers } from '../services/auth.js';
-import { clusterHandlers } from '../services/cluster.js';
-import { electionHandlers, lockHandlers, observeHandler } from '../services/election.js';
-import { healthHandlers } from '../services/health.js';
-import { kvHandlers } from '../services/kv.js';
-import { keepAliveHandler, leaseHandlers } from '../services/lease.js';
-import { checksumHandlers, maintenanceHandlers, snapshotHandler } from '../services/maintenance.js';
-import { rangeStreamHandler } from '../services/range-stream.js';
-import { RequestRunner } from '../services/request-runner.js';
-import { SlowRequestLog, type SlowRequestThresholds } from '../services/slow-requests.js';
-import { watchHandler } from '../services/watch.js';
-import type { ApiState } from '../state.js';
-import type { EndlessCalls, EndlessKind } from './endless-calls.js';
-import { serveBidirectional, serveServerStream, serveUnary } from './method-kinds.js';
+} from '../../wire/services.ts';
+import { Audit } from '../audit.ts';
+import type { Handler, ServedMethod } from '../context.ts';
+import type { Status } from '../grpc-headers.ts';
+import { grpcOverheadBytes } from '../limits.ts';
+import { authHandlers } from '../services/auth.ts';
+import { clusterHandlers } from '../services/cluster.ts';
+import { electionHandlers, lockHandlers, observeHandler } from '../services/election.ts';
+import { healthHandlers } from '../services/health.ts';
+import { kvHandlers } from '../services/kv.ts';
+import { keepAliveHandler, leaseHandlers } from '../services/lease.ts';
+import { checksumHandlers, maintenanceHandlers, snapshotHandler } from '../services/maintenance.ts';
+import { rangeStreamHandler } from '../services/range-stream.ts';
+import { RequestRunner } from '../services/request-runner.ts';
+import { SlowRequestLog, type SlowRequestThresholds } from '../services/slow-requests.ts';
+import { watchHandler } from '../services/watch.ts';
+import type { ApiState } from '../state.ts';
+import type { EndlessCalls, EndlessKind } from './endless-calls.ts';
+import { serveBidirectional, serveServerStream, serveUnary } from './method-kinds.ts';
 
 interface MethodsOptions {
   readonly state: ApiState;

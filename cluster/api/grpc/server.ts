@@ -8,27 +8,27 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.js';
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import { noMember } from '../../numbers.js';
-import { FrameReader } from '../../wire/grpc-frames.js';
-import type { ServedMethod } from '../context.js';
-import { isOpenEnded, StreamBudget } from '../flow/open-streams.js';
-import type { UnreadResponseLimits } from '../flow/stalls.js';
-import type { Rate } from '../flow/token-bucket.js';
+import { ClusterError, grpcCodes, toGrpcStatus } from '../../errors.ts';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import { noMember } from '../../numbers.ts';
+import { FrameReader } from '../../wire/grpc-frames.ts';
+import type { ServedMethod } from '../context.ts';
+import { isOpenEnded, StreamBudget } from '../flow/open-streams.ts';
+import type { UnreadResponseLimits } from '../flow/stalls.ts';
+import type { Rate } from '../flow/token-bucket.ts';
 import {
   coalesceChunks,
   PartialRequest,
   requestBufferFullStatus,
   UnfinishedRequests,
-} from '../flow/unfinished-requests.js';
-import { UnreadResponseBudget } from '../flow/unread-responses.js';
-import { framingErrorStatus, isCompressed, isGrpc, truncatedRequestStatus } from '../grpc-headers.js';
-import type { Gateway } from '../http/gateway.js';
-import { gatewayPaths } from '../http/gateway-paths.js';
-import { allowAllOrigins, type OriginOptions } from '../http/origins.js';
-import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.js';
-import { createClientHttpHandler } from '../http/pages.js';
+} from '../flow/unfinished-requests.ts';
+import { UnreadResponseBudget } from '../flow/unread-responses.ts';
+import { framingErrorStatus, isCompressed, isGrpc, truncatedRequestStatus } from '../grpc-headers.ts';
+import type { Gateway } from '../http/gateway.ts';
+import { gatewayPaths } from '../http/gateway-paths.ts';
+import { allowAllOrigins, type OriginOptions } from '../http/origins.ts';
+import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.ts';
+import { createClientHttpHandler } from '../http/pages.ts';
 import {
   drainLimits,
   grpcOverheadBytes,
@@ -38,14 +38,14 @@ import {
   sessionOptions,
   streamLimits,
   unreadResponseLimits,
-} from '../limits.js';
-import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/slow-requests.js';
-import type { ApiState } from '../state.js';
-import { GrpcCall } from './call.js';
-import { Connection, watchForLeaderLoss } from './connection.js';
-import { EndlessCalls } from './endless-calls.js';
-import { IncomingMessages } from './incoming-messages.js';
-import { servedMethods, unknownMethodStatus } from './method-table.js';
+} from '../limits.ts';
+import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/slow-requests.ts';
+import type { ApiState } from '../state.ts';
+import { GrpcCall } from './call.ts';
+import { Connection, watchForLeaderLoss } from './connection.ts';
+import { EndlessCalls } from './endless-calls.ts';
+import { IncomingMessages } from './incoming-messages.ts';
+import { servedMethods, unknownMethodStatus } from './method-table.ts';
 
 export interface GrpcServerOptions {
   readonly state: ApiState;
@@ -217,7 +217,7 @@ export class GrpcServer {
       bodyMs: this.#bodyMs,
       log: this.#log,
     };
-    this.#gateway ??= import('../http/gateway.js').then(({ Gateway }) => new Gateway(options));
+    this.#gateway ??= import('../http/gateway.ts').then(({ Gateway }) => new Gateway(options));
     return this.#gateway;
   }
 

@@ -1,10 +1,10 @@
 import type { Type } from 'protobufjs';
-import { grpcCodes } from '../../errors.js';
-import { GrowingBuffer } from '../../wire/grpc-frames.js';
-import { type JsonBigInteger, jsonToProto } from '../../wire/json.js';
-import { PartialRequest, type PartialRequestCounter, requestBufferFullStatus } from '../flow/unfinished-requests.js';
-import { type Status, messageTooLargeStatus as tooLargeStatus } from '../grpc-headers.js';
-import type { BodyTimer, HttpRequest } from './page.js';
+import { grpcCodes } from '../../errors.ts';
+import { GrowingBuffer } from '../../wire/grpc-frames.ts';
+import { type JsonBigInteger, jsonToProto } from '../../wire/json.ts';
+import { PartialRequest, type PartialRequestCounter, requestBufferFullStatus } from '../flow/unfinished-requests.ts';
+import { type Status, messageTooLargeStatus as tooLargeStatus } from '../grpc-headers.ts';
+import type { BodyTimer, HttpRequest } from './page.ts';
 
 export class RequestBodyError extends Error {
   readonly status: Status;

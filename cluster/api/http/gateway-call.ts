@@ -1,16 +1,16 @@
 import type { Type } from 'protobufjs';
-import { remoteHostPort } from '../../address.js';
-import { grpcCodes } from '../../errors.js';
-import type { RateLimitedLog } from '../../logger.js';
-import { frameHeaderBytes } from '../../wire/grpc-frames.js';
-import { protoToJson } from '../../wire/json.js';
-import { EncodedChunks } from '../../wire/method.js';
-import { type ClientCertificate, ServerCall, verifiedClientCertificate } from '../context.js';
-import { logRefusal } from '../flow/refusals.js';
-import type { UnreadResponses } from '../flow/unread-responses.js';
-import type { Status } from '../grpc-headers.js';
-import { type JsonWriter, jsonSliceBytes } from './json-writer.js';
-import { type HttpRequest, type HttpResponseWriter, sendResponse } from './page.js';
+import { remoteHostPort } from '../../address.ts';
+import { grpcCodes } from '../../errors.ts';
+import type { RateLimitedLog } from '../../logger.ts';
+import { frameHeaderBytes } from '../../wire/grpc-frames.ts';
+import { protoToJson } from '../../wire/json.ts';
+import { EncodedChunks } from '../../wire/method.ts';
+import { type ClientCertificate, ServerCall, verifiedClientCertificate } from '../context.ts';
+import { logRefusal } from '../flow/refusals.ts';
+import type { UnreadResponses } from '../flow/unread-responses.ts';
+import type { Status } from '../grpc-headers.ts';
+import { type JsonWriter, jsonSliceBytes } from './json-writer.ts';
+import { type HttpRequest, type HttpResponseWriter, sendResponse } from './page.ts';
 
 const json = 'application/json';
 

@@ -1,20 +1,20 @@
 import type { Socket } from 'node:net';
 import type { Type } from 'protobufjs';
-import { remoteHostPort } from '../../address.js';
-import { ClusterError, grpcCodes } from '../../errors.js';
-import type { RateLimitedLog } from '../../logger.js';
-import { methodMessageTypes } from '../../wire/json.js';
-import type { ServedMethod } from '../context.js';
-import { isOpenEnded } from '../flow/open-streams.js';
-import { logRefusal } from '../flow/refusals.js';
-import { coalesceChunks, type PartialRequestCounter, type UnfinishedRequests } from '../flow/unfinished-requests.js';
-import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.js';
-import type { Status } from '../grpc-headers.js';
-import { maxGatewayCalls } from '../limits.js';
-import { type BodyLimits, RequestBodyError, readBodyMessages, readFirstBodyMessage } from './gateway-body.js';
-import { errorBody, GatewayCall } from './gateway-call.js';
-import { gatewayPaths } from './gateway-paths.js';
-import { JsonWriter } from './json-writer.js';
+import { remoteHostPort } from '../../address.ts';
+import { ClusterError, grpcCodes } from '../../errors.ts';
+import type { RateLimitedLog } from '../../logger.ts';
+import { methodMessageTypes } from '../../wire/json.ts';
+import type { ServedMethod } from '../context.ts';
+import { isOpenEnded } from '../flow/open-streams.ts';
+import { logRefusal } from '../flow/refusals.ts';
+import { coalesceChunks, type PartialRequestCounter, type UnfinishedRequests } from '../flow/unfinished-requests.ts';
+import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.ts';
+import type { Status } from '../grpc-headers.ts';
+import { maxGatewayCalls } from '../limits.ts';
+import { type BodyLimits, RequestBodyError, readBodyMessages, readFirstBodyMessage } from './gateway-body.ts';
+import { errorBody, GatewayCall } from './gateway-call.ts';
+import { gatewayPaths } from './gateway-paths.ts';
+import { JsonWriter } from './json-writer.ts';
 import {
   BodyTimer,
   type HttpRequest,
@@ -22,7 +22,7 @@ import {
   type HttpResponseWriter,
   respondAndDiscardBody,
   startBodyTimeout,
-} from './page.js';
+} from './page.ts';
 
 interface GatewayOptions {
   readonly methods: ReadonlyMap<string, ServedMethod>;

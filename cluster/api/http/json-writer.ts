@@ -1,7 +1,7 @@
 import type { Type } from 'protobufjs';
-import { turnBudget } from '../../turn-budget.js';
-import { jsonPieces } from '../../wire/json-pieces.js';
-import type { HttpResponseWriter } from './page.js';
+import { turnBudget } from '../../turn-budget.ts';
+import { jsonPieces } from '../../wire/json-pieces.ts';
+import type { HttpResponseWriter } from './page.ts';
 
 /** How much of a response is converted to JSON in one turn of the event loop. */
 export const jsonSliceBytes = 64 * 1024;

@@ -1,8 +1,8 @@
 import { TLSSocket } from 'node:tls';
-import { verifiedClientCertificate } from '../context.js';
-import type { ApiState } from '../state.js';
-import { authenticatePath } from './gateway-paths.js';
-import { type HttpRequest, plainError, type TextResponse } from './page.js';
+import { verifiedClientCertificate } from '../context.ts';
+import type { ApiState } from '../state.ts';
+import { authenticatePath } from './gateway-paths.ts';
+import { type HttpRequest, plainError, type TextResponse } from './page.ts';
 
 export interface OriginOptions {
   /** --cors: allowed origins; `*` for all. */

@@ -1,7 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
-import { ClusterError } from '../../errors.js';
+import { ClusterError } from '../../errors.ts';
 
 // The parts of requests and responses that the HTTP handlers use, common to node:http and node:http2.
 

@@ -1,15 +1,15 @@
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { remoteHostPort } from '../../address.js';
-import type { Logger } from '../../logger.js';
-import { formatHexId, noMember } from '../../numbers.js';
-import { processLimit } from '../../process-limits.js';
-import { Audit } from '../audit.js';
-import { verifiedClientCertificate } from '../context.js';
-import type { ApiState } from '../state.js';
-import { etcdVersions } from '../version.js';
-import type { Gateway } from './gateway.js';
-import { checkRequestOrigin, corsHeaders, type OriginOptions } from './origins.js';
+import { remoteHostPort } from '../../address.ts';
+import type { Logger } from '../../logger.ts';
+import { formatHexId, noMember } from '../../numbers.ts';
+import { processLimit } from '../../process-limits.ts';
+import { Audit } from '../audit.ts';
+import { verifiedClientCertificate } from '../context.ts';
+import type { ApiState } from '../state.ts';
+import { etcdVersions } from '../version.ts';
+import type { Gateway } from './gateway.ts';
+import { checkRequestOrigin, corsHeaders, type OriginOptions } from './origins.ts';
 import {
   type HttpHandler,
   type HttpRequest,
@@ -19,8 +19,8 @@ import {
   respondAndDiscardBody,
   sendResponse,
   startBodyTimeout,
-} from './page.js';
-import { getOnly, type HttpRoute, probeRoutes } from './probes.js';
+} from './page.ts';
+import { getOnly, type HttpRoute, probeRoutes } from './probes.ts';
 
 interface PagesOptions {
   readonly state: ApiState;
@@ -118,7 +118,7 @@ function urlOf({ url = '/' }: HttpRequest): URL | undefined {
   }
 }
 
-type Registry = ReturnType<typeof import('../metrics/registry.js')['metricsRegistry']>;
+type Registry = ReturnType<typeof import('../metrics/registry.ts')['metricsRegistry']>;
 
 const registries = new WeakMap<ApiState, Promise<Registry>>();
 const compressed = promisify(gzip);
@@ -128,7 +128,7 @@ const compressed = promisify(gzip);
  */
 const metricsPage: HttpRoute = async (state, _, request) => {
   const known =
-    registries.get(state) ?? import('../metrics/registry.js').then(({ metricsRegistry }) => metricsRegistry(state));
+    registries.get(state) ?? import('../metrics/registry.ts').then(({ metricsRegistry }) => metricsRegistry(state));
   registries.set(state, known);
   const registry = await known;
   const page = { status: 200, type: registry.contentType, body: await registry.metrics() };

@@ -1,9 +1,9 @@
-import { alarmText } from '../../alarms/alarms.js';
-import { toGrpcStatus } from '../../errors.js';
-import { noMember } from '../../numbers.js';
-import { minimalRead } from '../../operations/kv.js';
-import type { ApiState } from '../state.js';
-import { type HttpRequest, type HttpResponse, methodNotAllowed, plainError } from './page.js';
+import { alarmText } from '../../alarms/alarms.ts';
+import { toGrpcStatus } from '../../errors.ts';
+import { noMember } from '../../numbers.ts';
+import { minimalRead } from '../../operations/kv.ts';
+import type { ApiState } from '../state.ts';
+import { type HttpRequest, type HttpResponse, methodNotAllowed, plainError } from './page.ts';
 
 // Health checks: whether this member is up, and whether it can serve clients. /health follows all etcd versions, and
 // /livez and /readyz follow etcd 3.5.11 and later. The texts are etcd's.

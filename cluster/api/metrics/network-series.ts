@@ -1,7 +1,7 @@
-import type { MethodMetrics, PeerMetrics } from '../../metrics.js';
-import { formatHexId } from '../../numbers.js';
-import type { ApiState } from '../state.js';
-import { counter, gauge, histogram, type LabelledValue, type Series } from './series.js';
+import type { MethodMetrics, PeerMetrics } from '../../metrics.ts';
+import { formatHexId } from '../../numbers.ts';
+import type { ApiState } from '../state.ts';
+import { counter, gauge, histogram, type LabelledValue, type Series } from './series.ts';
 
 /** etcd_network_*: traffic with clients and other members. */
 export function networkSeries(state: ApiState): readonly Series[] {

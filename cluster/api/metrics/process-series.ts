@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import { processLimit } from '../../process-limits.js';
-import { counter, gauge, type Series } from './series.js';
+import { processLimit } from '../../process-limits.ts';
+import { counter, gauge, type Series } from './series.ts';
 
 /**
  * process_* and os_fd_*, as in Prometheus's client libraries. Values from Linux's /proc are omitted on other systems.

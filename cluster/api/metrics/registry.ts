@@ -1,10 +1,10 @@
 import { type Metric, Registry } from 'prom-client';
-import type { Histogram } from '../../metrics.js';
-import type { ApiState } from '../state.js';
-import { callSeries, networkSeries } from './network-series.js';
-import { processSeries } from './process-series.js';
-import { type Labels, metricHelp, type Series } from './series.js';
-import { requestSeries, serverSeries, storeSeries } from './server-series.js';
+import type { Histogram } from '../../metrics.ts';
+import type { ApiState } from '../state.ts';
+import { callSeries, networkSeries } from './network-series.ts';
+import { processSeries } from './process-series.ts';
+import { type Labels, metricHelp, type Series } from './series.ts';
+import { requestSeries, serverSeries, storeSeries } from './server-series.ts';
 
 // This file is imported by the first scrape, so that a member does not load prom-client at startup.
 

@@ -1,6 +1,6 @@
 // Describes metrics as data: a name, whose help text is in `metricHelp`, and a function that reads the values.
 
-import type { Histogram } from '../../metrics.js';
+import type { Histogram } from '../../metrics.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 export type LabelledValue<Value> = readonly [labels: Labels, value: Value];

@@ -1,10 +1,10 @@
-import { alarmText } from '../../alarms/alarms.js';
-import type { Histogram, RequestDurations, VersionMetrics } from '../../metrics.js';
-import { formatHexId, noMember } from '../../numbers.js';
-import { minimalRead } from '../../operations/kv.js';
-import type { ApiState } from '../state.js';
-import { etcdVersion } from '../version.js';
-import { boolToNumber, counter, gauge, histogram, type LabelledValue, type Labels, type Series } from './series.js';
+import { alarmText } from '../../alarms/alarms.ts';
+import type { Histogram, RequestDurations, VersionMetrics } from '../../metrics.ts';
+import { formatHexId, noMember } from '../../numbers.ts';
+import { minimalRead } from '../../operations/kv.ts';
+import type { ApiState } from '../state.ts';
+import { etcdVersion } from '../version.ts';
+import { boolToNumber, counter, gauge, histogram, type LabelledValue, type Labels, type Series } from './series.ts';
 
 /** etcd_server_* and etcd_cluster_*: raft and requests. Names and help texts are etcd's. */
 export function serverSeries(state: ApiState): readonly Series[] {

@@ -1,11 +1,11 @@
-import type { PasswordHasher } from '../../auth/passwords.js';
-import { randomTokenPrefix } from '../../auth/tokens.js';
-import { ClusterError, hasCode } from '../../errors.js';
-import type { Caller } from '../../operations/action.js';
-import { keyRangeOf, permissionMessage, permissionOf } from '../../wire/fields.js';
-import type { authMethods } from '../../wire/services.js';
-import type { CallContext, Handlers } from '../context.js';
-import type { RequestRunner } from './request-runner.js';
+import type { PasswordHasher } from '../../auth/passwords.ts';
+import { randomTokenPrefix } from '../../auth/tokens.ts';
+import { ClusterError, hasCode } from '../../errors.ts';
+import type { Caller } from '../../operations/action.ts';
+import { keyRangeOf, permissionMessage, permissionOf } from '../../wire/fields.ts';
+import type { authMethods } from '../../wire/services.ts';
+import type { CallContext, Handlers } from '../context.ts';
+import type { RequestRunner } from './request-runner.ts';
 
 /** How often a sign-in checks the password. It starts again if users or roles change before it is applied. */
 const maxSignIn = 3;

@@ -1,15 +1,15 @@
-import { parseAddress } from '../../address.js';
-import { withTimeout } from '../../deadline.js';
-import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, messageOf, toGrpcStatus } from '../../errors.js';
-import { addedMemberId } from '../../members/members.js';
-import { checkMayAddVoter, checkMayPromote, checkMayRemoveVoter, majorityOf } from '../../members/reconfiguration.js';
-import { formatHexId, type MemberId } from '../../numbers.js';
-import type { Member, MemberChange } from '../../operations/action.js';
-import { bigIntToLong, toMemberId } from '../../wire/fields.js';
-import type { clusterMethods } from '../../wire/services.js';
-import type { CallContext, Handlers } from '../context.js';
-import type { ApiState } from '../state.js';
-import type { RequestRunner } from './request-runner.js';
+import { parseAddress } from '../../address.ts';
+import { withTimeout } from '../../deadline.ts';
+import { ClusterError, type ClusterErrorCode, errorCodeFromMessage, messageOf, toGrpcStatus } from '../../errors.ts';
+import { addedMemberId } from '../../members/members.ts';
+import { checkMayAddVoter, checkMayPromote, checkMayRemoveVoter, majorityOf } from '../../members/reconfiguration.ts';
+import { formatHexId, type MemberId } from '../../numbers.ts';
+import type { Member, MemberChange } from '../../operations/action.ts';
+import { bigIntToLong, toMemberId } from '../../wire/fields.ts';
+import type { clusterMethods } from '../../wire/services.ts';
+import type { CallContext, Handlers } from '../context.ts';
+import type { ApiState } from '../state.ts';
+import type { RequestRunner } from './request-runner.ts';
 
 const memberMessage = ({ id, name, peerUrls, clientUrls, isLearner }: Member) => ({
   ID: bigIntToLong(id),

@@ -1,15 +1,15 @@
-import { ClusterError, hasCode, toGrpcStatus } from '../../errors.js';
-import { type LeaseId, leaseId, type Revision, revision } from '../../numbers.js';
-import { deleteOperation, keysWithPrefix, putOperation } from '../../operations/kv.js';
-import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../../wire/fields.js';
+import { ClusterError, hasCode, toGrpcStatus } from '../../errors.ts';
+import { type LeaseId, leaseId, type Revision, revision } from '../../numbers.ts';
+import { deleteOperation, keysWithPrefix, putOperation } from '../../operations/kv.ts';
+import { bigIntToLong, int64ToBigInt, int64ToNumber } from '../../wire/fields.ts';
 import type { v3electionpb } from '../../wire/generated/messages.js';
-import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import { keyValueMessage } from '../../wire/responses.js';
-import type { electionMethods, lockMethods } from '../../wire/services.js';
-import type { CallContext, Handler, Handlers, StreamHandler } from '../context.js';
-import { ensureLease, KeyQueue, type KeyQueueEntry, type QueuedKey, watchKeys } from './key-queue.js';
-import type { RequestRunner } from './request-runner.js';
-import { checkKey } from './validation.js';
+import type { RequestOf, ResponseOf } from '../../wire/method.ts';
+import { keyValueMessage } from '../../wire/responses.ts';
+import type { electionMethods, lockMethods } from '../../wire/services.ts';
+import type { CallContext, Handler, Handlers, StreamHandler } from '../context.ts';
+import { ensureLease, KeyQueue, type KeyQueueEntry, type QueuedKey, watchKeys } from './key-queue.ts';
+import type { RequestRunner } from './request-runner.ts';
+import { checkKey } from './validation.ts';
 
 const notLeader = () => unknownStatusError('election: not leader');
 const noLeader = () => unknownStatusError('election: no leader');

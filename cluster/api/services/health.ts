@@ -1,9 +1,9 @@
 import { once } from 'node:events';
-import { ClusterError } from '../../errors.js';
+import { ClusterError } from '../../errors.ts';
 import { grpc } from '../../wire/generated/messages.js';
-import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import type { healthMethods } from '../../wire/services.js';
-import type { Handler, StreamHandler } from '../context.js';
+import type { RequestOf, ResponseOf } from '../../wire/method.ts';
+import type { healthMethods } from '../../wire/services.ts';
+import type { Handler, StreamHandler } from '../context.ts';
 
 type Request = RequestOf<typeof healthMethods.check>;
 type Response = ResponseOf<typeof healthMethods.check>;

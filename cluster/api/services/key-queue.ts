@@ -1,6 +1,6 @@
-import { ClusterError } from '../../errors.js';
-import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
-import type { Caller } from '../../operations/action.js';
+import { ClusterError } from '../../errors.ts';
+import { type LeaseId, noLease, type Revision, revision } from '../../numbers.ts';
+import type { Caller } from '../../operations/action.ts';
 import {
   type Compare,
   deleteOperation,
@@ -13,14 +13,14 @@ import {
   type Range,
   rangeOperation,
   type Txn,
-} from '../../operations/kv.js';
-import type { Event } from '../../watch/index.js';
-import { int64ToNumber } from '../../wire/fields.js';
-import type { Header } from '../../wire/responses.js';
-import type { CallContext } from '../context.js';
-import { randomLeaseId } from './lease.js';
-import type { RequestRunner } from './request-runner.js';
-import { checkTxn } from './validation.js';
+} from '../../operations/kv.ts';
+import type { Event } from '../../watch/index.ts';
+import { int64ToNumber } from '../../wire/fields.ts';
+import type { Header } from '../../wire/responses.ts';
+import type { CallContext } from '../context.ts';
+import { randomLeaseId } from './lease.ts';
+import type { RequestRunner } from './request-runner.ts';
+import { checkTxn } from './validation.ts';
 
 /** A key in a queue. The order is given by `revision`, at which the key was created. */
 export interface QueuedKey {

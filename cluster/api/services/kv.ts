@@ -1,15 +1,15 @@
-import { revision } from '../../numbers.js';
-import type { DeleteRange, Put, Txn } from '../../operations/kv.js';
-import { int64ToNumber } from '../../wire/fields.js';
-import { deleteRangeFromProto, putFromProto, txnFromProto } from '../../wire/requests.js';
-import { deleteRangeResponse, putResponse, txnResponse } from '../../wire/responses.js';
-import type { kvMethods } from '../../wire/services.js';
-import type { CallContext, Handlers } from '../context.js';
-import { estimateResultKeys, trackUnread } from '../flow/result-size.js';
-import { rangeHandler } from './range.js';
-import { onlyReads, readTxn } from './read-txn.js';
-import type { RequestRunner } from './request-runner.js';
-import { checkKey, checkPut, checkTxn } from './validation.js';
+import { revision } from '../../numbers.ts';
+import type { DeleteRange, Put, Txn } from '../../operations/kv.ts';
+import { int64ToNumber } from '../../wire/fields.ts';
+import { deleteRangeFromProto, putFromProto, txnFromProto } from '../../wire/requests.ts';
+import { deleteRangeResponse, putResponse, txnResponse } from '../../wire/responses.ts';
+import type { kvMethods } from '../../wire/services.ts';
+import type { CallContext, Handlers } from '../context.ts';
+import { estimateResultKeys, trackUnread } from '../flow/result-size.ts';
+import { rangeHandler } from './range.ts';
+import { onlyReads, readTxn } from './read-txn.ts';
+import type { RequestRunner } from './request-runner.ts';
+import { checkKey, checkPut, checkTxn } from './validation.ts';
 
 /** Implements etcdserverpb.KV. */
 export function kvHandlers(

@@ -1,12 +1,12 @@
 import { randomFillSync } from 'node:crypto';
-import { ClusterError } from '../../errors.js';
-import { checkLeaseTtl } from '../../lease/index.js';
-import { type LeaseId, leaseId, noLease } from '../../numbers.js';
-import { bigIntToLong, int64ToBigInt, int64ToNumber, type ProtoInt64 } from '../../wire/fields.js';
-import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import type { leaseMethods } from '../../wire/services.js';
-import type { BidirectionalHandler, CallContext, Handlers } from '../context.js';
-import type { RequestRunner } from './request-runner.js';
+import { ClusterError } from '../../errors.ts';
+import { checkLeaseTtl } from '../../lease/index.ts';
+import { type LeaseId, leaseId, noLease } from '../../numbers.ts';
+import { bigIntToLong, int64ToBigInt, int64ToNumber, type ProtoInt64 } from '../../wire/fields.ts';
+import type { RequestOf, ResponseOf } from '../../wire/method.ts';
+import type { leaseMethods } from '../../wire/services.ts';
+import type { BidirectionalHandler, CallContext, Handlers } from '../context.ts';
+import type { RequestRunner } from './request-runner.ts';
 
 /** Implements etcdserverpb.Lease. */
 export function leaseHandlers(

@@ -1,16 +1,16 @@
-import { alarmNumber, alarmOfNumber } from '../../alarms/alarms.js';
-import { ClusterError, toGrpcStatus } from '../../errors.js';
-import { storageVersion } from '../../maintenance/index.js';
-import { formatHexId, type MemberId, noMember, revision } from '../../numbers.js';
-import type { Alarm } from '../../operations/action.js';
-import { bigIntToLong, int64ToNumber, toMemberId } from '../../wire/fields.js';
+import { alarmNumber, alarmOfNumber } from '../../alarms/alarms.ts';
+import { ClusterError, toGrpcStatus } from '../../errors.ts';
+import { storageVersion } from '../../maintenance/index.ts';
+import { formatHexId, type MemberId, noMember, revision } from '../../numbers.ts';
+import type { Alarm } from '../../operations/action.ts';
+import { bigIntToLong, int64ToNumber, toMemberId } from '../../wire/fields.ts';
 import { etcdserverpb } from '../../wire/generated/messages.js';
-import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import type { maintenanceMethods } from '../../wire/services.js';
-import type { CallContext, Handlers, StreamHandler } from '../context.js';
-import type { ApiState } from '../state.js';
-import { clusterVersion, etcdVersion, parseDowngradeTarget } from '../version.js';
-import type { RequestRunner } from './request-runner.js';
+import type { RequestOf, ResponseOf } from '../../wire/method.ts';
+import type { maintenanceMethods } from '../../wire/services.ts';
+import type { CallContext, Handlers, StreamHandler } from '../context.ts';
+import type { ApiState } from '../state.ts';
+import { clusterVersion, etcdVersion, parseDowngradeTarget } from '../version.ts';
+import type { RequestRunner } from './request-runner.ts';
 
 type Served = 'status' | 'alarm' | 'defragment' | 'moveLeader' | 'downgrade';
 

@@ -1,7 +1,7 @@
-import { hasCode } from '../../errors.js';
-import type { EncodedChunks } from '../../wire/method.js';
-import type { CallContext } from '../context.js';
-import { minTrackedResponseBytes } from '../flow/unread-responses.js';
+import { hasCode } from '../../errors.ts';
+import type { EncodedChunks } from '../../wire/method.ts';
+import type { CallContext } from '../context.ts';
+import { minTrackedResponseBytes } from '../flow/unread-responses.ts';
 
 /** A range or transaction that is read in steps, with other work in between. */
 export interface PagedRead<Response> {

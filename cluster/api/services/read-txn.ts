@@ -1,13 +1,13 @@
-import type { Caller } from '../../operations/action.js';
-import type { KeyRange, Operation, Txn } from '../../operations/kv.js';
-import type { EncodedChunks, ResponseOf } from '../../wire/method.js';
-import { txnResponse } from '../../wire/responses.js';
-import type { kvMethods } from '../../wire/services.js';
-import type { CallContext } from '../context.js';
-import { trackUnread } from '../flow/result-size.js';
-import { readPages } from './paged-read.js';
-import type { RequestRunner } from './request-runner.js';
-import { TxnPages } from './txn-pages.js';
+import type { Caller } from '../../operations/action.ts';
+import type { KeyRange, Operation, Txn } from '../../operations/kv.ts';
+import type { EncodedChunks, ResponseOf } from '../../wire/method.ts';
+import { txnResponse } from '../../wire/responses.ts';
+import type { kvMethods } from '../../wire/services.ts';
+import type { CallContext } from '../context.ts';
+import { trackUnread } from '../flow/result-size.ts';
+import { readPages } from './paged-read.ts';
+import type { RequestRunner } from './request-runner.ts';
+import { TxnPages } from './txn-pages.ts';
 
 type Response = ResponseOf<typeof kvMethods.txn>;
 

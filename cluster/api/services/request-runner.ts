@@ -1,14 +1,14 @@
 import type Long from 'long';
-import { noSpaceError, quotaCostBytes } from '../../alarms/alarms.js';
-import { ClusterError, hasCode } from '../../errors.js';
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import { noMember, type Revision } from '../../numbers.js';
-import type { Action, ActionResult, Caller } from '../../operations/action.js';
-import { bigIntToLong } from '../../wire/fields.js';
-import type { Header } from '../../wire/responses.js';
-import type { CallContext } from '../context.js';
-import { ReadScheduler } from '../flow/read-scheduler.js';
-import type { ApiState } from '../state.js';
+import { noSpaceError, quotaCostBytes } from '../../alarms/alarms.ts';
+import { ClusterError, hasCode } from '../../errors.ts';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import { noMember, type Revision } from '../../numbers.ts';
+import type { Action, ActionResult, Caller } from '../../operations/action.ts';
+import { bigIntToLong } from '../../wire/fields.ts';
+import type { Header } from '../../wire/responses.ts';
+import type { CallContext } from '../context.ts';
+import { ReadScheduler } from '../flow/read-scheduler.ts';
+import type { ApiState } from '../state.ts';
 
 type ResultOf<Kind extends ActionResult['kind']> = Extract<ActionResult, { kind: Kind }>;
 

@@ -1,8 +1,8 @@
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import { describeOperation } from '../../operations/describe.js';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import { describeOperation } from '../../operations/describe.ts';
 import type { etcdserverpb } from '../../wire/generated/messages.js';
-import { rangeFromProto, txnFromProto } from '../../wire/requests.js';
-import { auditedFields } from '../audit.js';
+import { rangeFromProto, txnFromProto } from '../../wire/requests.ts';
+import { auditedFields } from '../audit.ts';
 
 export interface SlowRequestThresholds {
   /** --warning-apply-duration: for reads, from the call to the response. Writes are measured when they are applied. */

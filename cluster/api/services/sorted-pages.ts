@@ -1,11 +1,11 @@
 import { strict as assert } from 'node:assert';
-import { nextKeyAfter } from '../../bytes.js';
-import type { Range, RangeResult } from '../../operations/kv.js';
-import { type FoundKey, mergeRuns, needsFullScan } from '../../store/index.js';
-import { encodeRangeKvs } from '../../wire/range-kvs.js';
-import type { Header } from '../../wire/responses.js';
-import { keyValuesBytes } from '../flow/result-size.js';
-import { assembleResponse, maxPageBytes, type PagedRange, type RangeSource, revisionOf } from './range-pages.js';
+import { nextKeyAfter } from '../../bytes.ts';
+import type { Range, RangeResult } from '../../operations/kv.ts';
+import { type FoundKey, mergeRuns, needsFullScan } from '../../store/index.ts';
+import { encodeRangeKvs } from '../../wire/range-kvs.ts';
+import type { Header } from '../../wire/responses.ts';
+import { keyValuesBytes } from '../flow/result-size.ts';
+import { assembleResponse, maxPageBytes, type PagedRange, type RangeSource, revisionOf } from './range-pages.ts';
 
 /** The most keys that one step scans or loads. */
 const pageKeys = 500;

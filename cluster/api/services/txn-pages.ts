@@ -1,13 +1,13 @@
 import { strict as assert } from 'node:assert';
-import type { Revision } from '../../numbers.js';
-import type { Compare, Operation, Range, Txn } from '../../operations/kv.js';
-import { checkRevision } from '../../store/index.js';
+import type { Revision } from '../../numbers.ts';
+import type { Compare, Operation, Range, Txn } from '../../operations/kv.ts';
+import { checkRevision } from '../../store/index.ts';
 import { etcdserverpb } from '../../wire/generated/messages.js';
-import { EncodedChunks, type EncodedFields, embedMessage, totalBytes } from '../../wire/method.js';
-import { type Header, rangeResponse } from '../../wire/responses.js';
-import type { PagedRead } from './paged-read.js';
-import { createPages, isPaged } from './range.js';
-import { encodeRange, maxPageBytes, type PagedRange, pageMs, type RangeSource, revisionOf } from './range-pages.js';
+import { EncodedChunks, type EncodedFields, embedMessage, totalBytes } from '../../wire/method.ts';
+import { type Header, rangeResponse } from '../../wire/responses.ts';
+import type { PagedRead } from './paged-read.ts';
+import { createPages, isPaged } from './range.ts';
+import { encodeRange, maxPageBytes, type PagedRange, pageMs, type RangeSource, revisionOf } from './range-pages.ts';
 
 /** Protobuf field numbers of TxnResponse and ResponseOp, from kv-service.proto. */
 const fieldNumbers = { responses: 3, responseRange: 1, responseTxn: 4 };

@@ -1,6 +1,6 @@
-import { ClusterError } from '../../errors.js';
-import type { KeyRange, Operation, Put, Txn } from '../../operations/kv.js';
-import { checkOverlaps } from '../../store/index.js';
+import { ClusterError } from '../../errors.ts';
+import type { KeyRange, Operation, Put, Txn } from '../../operations/kv.ts';
+import { checkOverlaps } from '../../store/index.ts';
 
 // Validations that etcd makes before it identifies the caller. All throw ClusterError.
 

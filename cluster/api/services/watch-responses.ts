@@ -1,12 +1,12 @@
 import Long from 'long';
-import { ClusterError, grpcCodes, hasCode, toGrpcStatus } from '../../errors.js';
-import { type Revision, revision } from '../../numbers.js';
-import { type KeyValue, rangeOperation } from '../../operations/kv.js';
-import type { Event, WatchMessage } from '../../watch/index.js';
+import { ClusterError, grpcCodes, hasCode, toGrpcStatus } from '../../errors.ts';
+import { type Revision, revision } from '../../numbers.ts';
+import { type KeyValue, rangeOperation } from '../../operations/kv.ts';
+import type { Event, WatchMessage } from '../../watch/index.ts';
 import type { etcdserverpb } from '../../wire/generated/messages.js';
-import { encodeEvent, eventMessage, watchFrame } from '../../wire/responses.js';
-import type { ResponseWriter } from '../context.js';
-import type { RequestRunner } from './request-runner.js';
+import { encodeEvent, eventMessage, watchFrame } from '../../wire/responses.ts';
+import type { ResponseWriter } from '../context.ts';
+import type { RequestRunner } from './request-runner.ts';
 
 type Message = etcdserverpb.WatchResponse.$Properties;
 type Events = Extract<WatchMessage, { kind: 'events' }>;

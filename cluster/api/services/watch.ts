@@ -1,13 +1,13 @@
-import { ClusterError } from '../../errors.js';
-import { revision } from '../../numbers.js';
-import type { WatchOptions, WatchRejectionReason, WatchStream } from '../../watch/index.js';
-import { int64ToBigInt, int64ToNumber, keyRangeOf } from '../../wire/fields.js';
+import { ClusterError } from '../../errors.ts';
+import { revision } from '../../numbers.ts';
+import type { WatchOptions, WatchRejectionReason, WatchStream } from '../../watch/index.ts';
+import { int64ToBigInt, int64ToNumber, keyRangeOf } from '../../wire/fields.ts';
 import { etcdserverpb } from '../../wire/generated/messages.js';
-import type { RequestOf, ResponseOf } from '../../wire/method.js';
-import type { watchMethods } from '../../wire/services.js';
-import type { BidirectionalHandler, CallContext } from '../context.js';
-import type { RequestRunner } from './request-runner.js';
-import { compactedErrorText, WatchResponseEncoder, watchCancelReason } from './watch-responses.js';
+import type { RequestOf, ResponseOf } from '../../wire/method.ts';
+import type { watchMethods } from '../../wire/services.ts';
+import type { BidirectionalHandler, CallContext } from '../context.ts';
+import type { RequestRunner } from './request-runner.ts';
+import { compactedErrorText, WatchResponseEncoder, watchCancelReason } from './watch-responses.ts';
 
 type Request = RequestOf<typeof watchMethods.watch>;
 type Response = ResponseOf<typeof watchMethods.watch>;

@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
-import { type Address, isUnspecified } from '../../address.js';
-import { initialCluster } from '../flags/flags.js';
-import { addFinding, parseAutoCompaction, parseLogRotation, parseOrAddFinding } from '../flags/texts.js';
-import type { ParsedFlags } from '../sources/values.js';
-import { checkTls } from './tls.js';
+import { type Address, isUnspecified } from '../../address.ts';
+import { initialCluster } from '../flags/flags.ts';
+import { addFinding, parseAutoCompaction, parseLogRotation, parseOrAddFinding } from '../flags/texts.ts';
+import type { ParsedFlags } from '../sources/values.ts';
+import { checkTls } from './tls.ts';
 
 /** Validates combinations of flags. Adds findings (errors) and warnings. */
 export function checkFlags(read: ParsedFlags): void {

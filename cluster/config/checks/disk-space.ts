@@ -1,4 +1,4 @@
-import { defaultMaxLogBytes, defaultSegmentBytes, maxHeldLogBytes } from '../../log/limits.js';
+import { defaultMaxLogBytes, defaultSegmentBytes, maxHeldLogBytes } from '../../log/limits.ts';
 
 const defaultQuotaBytes = 2 * 1024 ** 3;
 

@@ -1,11 +1,11 @@
 // Validates flags other than a member's identity and TLS, such as the `settings` of a plan.
 
-import { flags, isFlagName } from '../flags/flags.js';
-import type { Flag } from '../flags/kinds.js';
-import { findReplacementFlag } from '../flags/renamed.js';
-import { type FlagFinding, parseBoolean, parseDuration, parseInteger, parseOrAddFinding } from '../flags/texts.js';
-import { readFlags } from '../sources/values.js';
-import { checkFlags } from './checks.js';
+import { flags, isFlagName } from '../flags/flags.ts';
+import type { Flag } from '../flags/kinds.ts';
+import { findReplacementFlag } from '../flags/renamed.ts';
+import { type FlagFinding, parseBoolean, parseDuration, parseInteger, parseOrAddFinding } from '../flags/texts.ts';
+import { readFlags } from '../sources/values.ts';
+import { checkFlags } from './checks.ts';
 
 interface SettingInfo {
   /** The flag's current name, even if it was given under a deprecated name. */

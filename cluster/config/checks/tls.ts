@@ -1,7 +1,7 @@
-import type { Address } from '../../address.js';
-import { type FlagName, initialCluster } from '../flags/flags.js';
-import { addFinding } from '../flags/texts.js';
-import type { ParsedFlags } from '../sources/values.js';
+import type { Address } from '../../address.ts';
+import { type FlagName, initialCluster } from '../flags/flags.ts';
+import { addFinding } from '../flags/texts.ts';
+import type { ParsedFlags } from '../sources/values.ts';
 
 /** The prefix of the certificate flags: `peer-` for members, and none for clients. */
 type Side = '' | 'peer-';

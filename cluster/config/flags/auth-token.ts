@@ -1,6 +1,6 @@
-import { isSignMethod, type JwtOptions, signMethods } from '../../auth/jwt-options.js';
-import { ClusterError } from '../../errors.js';
-import { parseDuration, rejectFlagValue } from './texts.js';
+import { isSignMethod, type JwtOptions, signMethods } from '../../auth/jwt-options.ts';
+import { ClusterError } from '../../errors.ts';
+import { parseDuration, rejectFlagValue } from './texts.ts';
 
 type AuthToken = { readonly kind: 'simple' } | ({ readonly kind: 'jwt' } & JwtOptions);
 

@@ -1,4 +1,4 @@
-import { parseBoolean, rejectFlagValue } from './texts.js';
+import { parseBoolean, rejectFlagValue } from './texts.ts';
 
 /** etcd's feature gates with their defaults. Only those with a comment have an effect here. */
 export const featureGates = {

@@ -1,11 +1,11 @@
-import type { InitialMember } from './texts.js';
+import type { InitialMember } from './texts.ts';
 // All flags of etcd 3.4 to 3.6, and our own. Names, defaults and meanings:
 // https://etcd.io/docs/v3.6/op-guide/configuration/. For older names see renamed.ts.
 
-import type { Flag } from './kinds.js';
-import { clusterFlags, limitFlags, maintenanceFlags, memberFlags } from './member.js';
-import { flagsWithoutEffect, unsupportedFlags } from './other.js';
-import { authFlags, clientTlsFlags, httpFlags, loggingFlags, peerTlsFlags, tlsFlags } from './security.js';
+import type { Flag } from './kinds.ts';
+import { clusterFlags, limitFlags, maintenanceFlags, memberFlags } from './member.ts';
+import { flagsWithoutEffect, unsupportedFlags } from './other.ts';
+import { authFlags, clientTlsFlags, httpFlags, loggingFlags, peerTlsFlags, tlsFlags } from './security.ts';
 
 /** The groups of `--help`. */
 const flagGroups = {

@@ -1,6 +1,6 @@
 import type { SecureVersion } from 'node:tls';
-import type { Address } from '../../address.js';
-import { type CipherSuite, cipherSuite, cipherSuiteNames } from '../../tls/protocol.js';
+import type { Address } from '../../address.ts';
+import { type CipherSuite, cipherSuite, cipherSuiteNames } from '../../tls/protocol.ts';
 import {
   closestName,
   parseAddresses,
@@ -9,7 +9,7 @@ import {
   parseInteger,
   rejectFlagValue,
   splitList,
-} from './texts.js';
+} from './texts.ts';
 
 /** A flag: how its text is parsed, and its entry in `--help`. */
 export interface Flag<Value> {

@@ -1,4 +1,4 @@
-import { featureGates, parseFeatureGates } from './feature-gates.js';
+import { featureGates, parseFeatureGates } from './feature-gates.ts';
 import {
   booleanFlag,
   defineFlag,
@@ -10,8 +10,8 @@ import {
   markIgnored,
   stringFlag,
   urlsFlag,
-} from './kinds.js';
-import { parseMembers, rejectFlagValue } from './texts.js';
+} from './kinds.ts';
+import { parseMembers, rejectFlagValue } from './texts.ts';
 
 const largest = Number.MAX_SAFE_INTEGER;
 

@@ -1,4 +1,4 @@
-import { type Flag, ignoredFlag, unsupportedFlag } from './kinds.js';
+import { type Flag, ignoredFlag, unsupportedFlag } from './kinds.ts';
 
 const discovery = 'discovery services are not supported';
 const useInitialCluster = 'list all members in --initial-cluster, identically on each member';

@@ -1,6 +1,6 @@
-import type { FeatureGate } from './feature-gates.js';
-import { type FlagName, flagNames, flags, isFlagName } from './flags.js';
-import { parseBoolean } from './texts.js';
+import type { FeatureGate } from './feature-gates.ts';
+import { type FlagName, flagNames, flags, isFlagName } from './flags.ts';
+import { parseBoolean } from './texts.ts';
 
 /** The current equivalent of an older flag. */
 interface Successor {

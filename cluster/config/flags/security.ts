@@ -1,4 +1,4 @@
-import { parseAuthToken } from './auth-token.js';
+import { parseAuthToken } from './auth-token.ts';
 import {
   booleanFlag,
   cipherSuitesFlag,
@@ -11,7 +11,7 @@ import {
   stringFlag,
   tlsVersionFlag,
   unsupportedFlag,
-} from './kinds.js';
+} from './kinds.ts';
 
 export const clientTlsFlags = {
   'cert-file': fileFlag('server certificate for clients, PEM'),

@@ -1,8 +1,8 @@
 // Parsers for flag values. All throw the ClusterError `flag-refused`, with etcd's message where there is one.
 
-import { type Address, parseAddress } from '../../address.js';
-import { ClusterError } from '../../errors.js';
-import type { Retention } from '../../maintenance/index.js';
+import { type Address, parseAddress } from '../../address.ts';
+import { ClusterError } from '../../errors.ts';
+import type { Retention } from '../../maintenance/index.ts';
 
 /** A member in `--initial-cluster`. */
 export interface InitialMember {

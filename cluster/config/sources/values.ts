@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
-import { ClusterError } from '../../errors.js';
-import { fileProblem } from '../../given-files.js';
-import { type FlagName, type FlagValues, flagNames, flags } from '../flags/flags.js';
-import { type Flag, isDefaultValue } from '../flags/kinds.js';
-import { parseOrAddFinding } from '../flags/texts.js';
+import { ClusterError } from '../../errors.ts';
+import { fileProblem } from '../../given-files.ts';
+import { type FlagName, type FlagValues, flagNames, flags } from '../flags/flags.ts';
+import { type Flag, isDefaultValue } from '../flags/kinds.ts';
+import { parseOrAddFinding } from '../flags/texts.ts';
 import {
   type Environment,
   type FlagDiagnostics,
@@ -12,8 +12,8 @@ import {
   type RawFlagValue,
   readArguments,
   readEnvironment,
-} from './written-flags.js';
-import type { ConfigFile } from './yaml-settings.js';
+} from './written-flags.ts';
+import type { ConfigFile } from './yaml-settings.ts';
 
 export interface ParsedFlags extends FlagDiagnostics {
   readonly values: FlagValues;
@@ -84,7 +84,7 @@ export async function loadConfigFile(
   if (path === undefined || path === '') return undefined;
   const text = await contentOf(path);
   // Imported on demand, because few members use a config file.
-  const { readYamlSettings } = await import('./yaml-settings.js');
+  const { readYamlSettings } = await import('./yaml-settings.ts');
   return readYamlSettings(path, text);
 }
 

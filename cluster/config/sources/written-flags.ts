@@ -1,6 +1,6 @@
-import { type FlagName, flagNames, flagToEnvName, isFlagName } from '../flags/flags.js';
-import { deprecatedFlagNames, findReplacementFlag, isBooleanFlag, isExperimental } from '../flags/renamed.js';
-import { closestName, type FlagFinding, parseOrAddFinding } from '../flags/texts.js';
+import { type FlagName, flagNames, flagToEnvName, isFlagName } from '../flags/flags.ts';
+import { deprecatedFlagNames, findReplacementFlag, isBooleanFlag, isExperimental } from '../flags/renamed.ts';
+import { closestName, type FlagFinding, parseOrAddFinding } from '../flags/texts.ts';
 
 /** Problems with the flags: findings are errors that prevent startup, warnings do not. */
 export interface FlagDiagnostics {

@@ -10,9 +10,9 @@ import {
   parseDocument,
   type Scalar,
 } from 'yaml';
-import { flagNames, flags, isFlagName } from '../flags/flags.js';
-import { findReplacementFlag, isBooleanFlag } from '../flags/renamed.js';
-import { addFinding, closestName, type FlagFinding } from '../flags/texts.js';
+import { flagNames, flags, isFlagName } from '../flags/flags.ts';
+import { findReplacementFlag, isBooleanFlag } from '../flags/renamed.ts';
+import { addFinding, closestName, type FlagFinding } from '../flags/texts.ts';
 
 /** A setting in a config file. `flag` is a flag of any etcd version. */
 interface FileSetting {

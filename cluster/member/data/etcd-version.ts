@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { SnapshotReader } from '../../maintenance/index.js';
+import { SnapshotReader } from '../../maintenance/index.ts';
 
 /**
  * Reads the cluster version of a stopped etcd, such as `3.6.0`. Undefined if the cluster has not decided one, as after a

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { access, constants, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quote as shellWord } from 'shlex';
-import type { InitialMember, MemberConfig } from '../../config/index.js';
-import { ClusterError, isDiskFull } from '../../errors.js';
-import type { Logger } from '../../logger.js';
-import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.js';
+import type { InitialMember, MemberConfig } from '../../config/index.ts';
+import { ClusterError, isDiskFull } from '../../errors.ts';
+import type { Logger } from '../../logger.ts';
+import { type ClusterId, clusterId, formatHexId, type MemberId, memberId } from '../../numbers.ts';
 
 /** The file that records the cluster token if the log's identity lacks it; see `recoverClusterToken`. */
 export const clusterTokenPath = (root: string): string => join(root, 'cluster-token.json');

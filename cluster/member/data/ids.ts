@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import type { Disk, DiskFile } from '../../disk.js';
-import { unreadableFileError } from '../../log/failures.js';
-import { formatHexId, type MemberId, memberId, parseHexId } from '../../numbers.js';
+import type { Disk, DiskFile } from '../../disk.ts';
+import { unreadableFileError } from '../../log/failures.ts';
+import { formatHexId, type MemberId, memberId, parseHexId } from '../../numbers.ts';
 
 const fileName = 'data-ids.json';
 const preparingName = 'data-ids.json.new';

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
-import { Log } from '../../log/log.js';
-import { nodeDisk } from '../../log/node-disk.js';
-import { Maintenance } from '../../maintenance/index.js';
-import { formatHexId, term as toTerm } from '../../numbers.js';
-import { Backend } from '../../store/index.js';
-import { type DataDir, dataDir, decodeIdentity } from './folder.js';
-import { FolderLock } from './lock.js';
+import { Log } from '../../log/log.ts';
+import { nodeDisk } from '../../log/node-disk.ts';
+import { Maintenance } from '../../maintenance/index.ts';
+import { formatHexId, term as toTerm } from '../../numbers.ts';
+import { Backend } from '../../store/index.ts';
+import { type DataDir, dataDir, decodeIdentity } from './folder.ts';
+import { FolderLock } from './lock.ts';
 
 // Reads the data of a stopped member.
 

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { ClusterError, messageOf } from '../../errors.js';
-import { findAbstractSocketOwner } from '../../listener/port-holder.js';
+import { ClusterError, messageOf } from '../../errors.ts';
+import { findAbstractSocketOwner } from '../../listener/port-holder.ts';
 
 /**
  * Locks a folder for this process. The lock is a socket in Linux's abstract namespace, named after the folder's inode:

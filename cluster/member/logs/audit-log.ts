@@ -1,7 +1,7 @@
-import type { AuditLevel, AuditRecord, AuditSink } from '../../api/audit.js';
-import { ClusterError } from '../../errors.js';
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import { type FileRotationOptions, RotatingFile } from './rotating-file.js';
+import type { AuditLevel, AuditRecord, AuditSink } from '../../api/audit.ts';
+import { ClusterError } from '../../errors.ts';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import { type FileRotationOptions, RotatingFile } from './rotating-file.ts';
 
 interface AuditLogOptions {
   readonly path: string;

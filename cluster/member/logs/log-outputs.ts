@@ -1,8 +1,8 @@
 import { writeSync } from 'node:fs';
-import type { LogConfig, LogRotation } from '../../config/index.js';
-import { ClusterError } from '../../errors.js';
-import { formatConsoleLine, formatJsonLine, jsonLogger, type Logger } from '../../logger.js';
-import { type FileRotationOptions, RotatingFile } from './rotating-file.js';
+import type { LogConfig, LogRotation } from '../../config/index.ts';
+import { ClusterError } from '../../errors.ts';
+import { formatConsoleLine, formatJsonLine, jsonLogger, type Logger } from '../../logger.ts';
+import { type FileRotationOptions, RotatingFile } from './rotating-file.ts';
 
 const standard: Readonly<Record<string, number>> = { stdout: 1, stderr: 2 };
 

@@ -1,8 +1,8 @@
-import { decodeCommand } from '../../apply/command.js';
-import { type Logger, RateLimitedLog } from '../../logger.js';
-import type { Metrics } from '../../metrics.js';
-import { describeAction } from '../../operations/describe.js';
-import type { Entry } from '../../raft/types.js';
+import { decodeCommand } from '../../apply/command.ts';
+import { type Logger, RateLimitedLog } from '../../logger.ts';
+import type { Metrics } from '../../metrics.ts';
+import { describeAction } from '../../operations/describe.ts';
+import type { Entry } from '../../raft/types.ts';
 
 /**
  * Warns of entries that took long to apply, because everything else waits for them. Uses etcd's message, without

@@ -1,9 +1,9 @@
 import { readFile, rename, writeFile } from 'node:fs/promises';
-import { type Disk, syncPath } from '../../disk.js';
-import { ClusterError } from '../../errors.js';
-import { Log } from '../../log/log.js';
-import { formatHexId, type MemberId } from '../../numbers.js';
-import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from '../data/folder.js';
+import { type Disk, syncPath } from '../../disk.ts';
+import { ClusterError } from '../../errors.ts';
+import { Log } from '../../log/log.ts';
+import { formatHexId, type MemberId } from '../../numbers.ts';
+import { clusterTokenPath, type DataDir, encodeClusterToken, type MemberIdentity } from '../data/folder.ts';
 
 // Earlier versions did not store the cluster token in the log's identity, notably when they restored a snapshot. The id
 // of a founding member is a hash of its peer URLs and the token, so one founder that is still in --initial-cluster

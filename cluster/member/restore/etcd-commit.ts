@@ -6,8 +6,8 @@ import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { crc32c } from '@node-rs/crc32';
-import { encodeEtcdHardState, recordTypes } from './etcd-raft-files.js';
-import { numberIn, readLastWalEntry, type WalRecord, walFiles, walRecords } from './etcd-wal.js';
+import { encodeEtcdHardState, recordTypes } from './etcd-raft-files.ts';
+import { numberIn, readLastWalEntry, type WalRecord, walFiles, walRecords } from './etcd-wal.ts';
 
 /** A change that replaces the end of a file in a member's data folder. */
 export interface LogPatch {

@@ -2,14 +2,14 @@
 // data, etcd would serve every client until someone enables auth.
 
 import { hash } from 'node:crypto';
-import { applyAccessDeclaration } from '../../auth/declaration.js';
-import { authRowsOf, type EtcdContents } from '../../maintenance/index.js';
-import { initialClusterId } from '../../members/members.js';
-import { type ClusterId, type MemberId, memberId } from '../../numbers.js';
-import type { AccessDeclaration } from '../../operations/action.js';
-import { sortedMembers, writeDataDirs } from './etcd.js';
-import { checkTargetsEmpty } from './folders.js';
-import type { SnapshotRestoreOptions } from './restore.js';
+import { applyAccessDeclaration } from '../../auth/declaration.ts';
+import { authRowsOf, type EtcdContents } from '../../maintenance/index.ts';
+import { initialClusterId } from '../../members/members.ts';
+import { type ClusterId, type MemberId, memberId } from '../../numbers.ts';
+import type { AccessDeclaration } from '../../operations/action.ts';
+import { sortedMembers, writeDataDirs } from './etcd.ts';
+import { checkTargetsEmpty } from './folders.ts';
+import type { SnapshotRestoreOptions } from './restore.ts';
 
 interface FirstDataOptions extends Pick<SnapshotRestoreOptions, 'members' | 'token' | 'targets'> {
   readonly access: AccessDeclaration;

@@ -3,9 +3,9 @@
 
 import { crc32c } from '@node-rs/crc32';
 import { Writer } from 'protobufjs/minimal.js';
-import { type EtcdRaftState, memberJson } from '../../maintenance/index.js';
-import { formatHexId, type MemberId } from '../../numbers.js';
-import { bigIntToLong } from '../../wire/fields.js';
+import { type EtcdRaftState, memberJson } from '../../maintenance/index.ts';
+import { formatHexId, type MemberId } from '../../numbers.ts';
+import { bigIntToLong } from '../../wire/fields.ts';
 
 export const recordTypes = { metadata: 1, entry: 2, hardState: 3, checksum: 4, snapshot: 5 } as const;
 export const confChangeEntry = 1;

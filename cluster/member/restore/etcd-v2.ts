@@ -2,8 +2,8 @@
 
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { recordTypes } from './etcd-raft-files.js';
-import { bytesIn, numberIn, walFiles, walRecords } from './etcd-wal.js';
+import { recordTypes } from './etcd-raft-files.ts';
+import { bytesIn, numberIn, walFiles, walRecords } from './etcd-wal.ts';
 
 /** A log entry in the format of the v2 API: etcdserverpb.Request. */
 export interface V2Request {

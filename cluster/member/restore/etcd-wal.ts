@@ -1,7 +1,7 @@
 import { open, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { LastEntry } from '../data/inspection.js';
-import { confChangeEntry, recordTypes } from './etcd-raft-files.js';
+import type { LastEntry } from '../data/inspection.ts';
+import { confChangeEntry, recordTypes } from './etcd-raft-files.ts';
 
 // Reads a stopped etcd member's write-ahead log, data/NAME/member/wal. Each frame has an 8-byte little-endian length,
 // whose top byte encodes the padding, and then a record (etcd's walpb) with the type in field 1 and the data in field

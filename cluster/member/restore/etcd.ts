@@ -2,8 +2,8 @@
 
 import { copyFile, mkdir, truncate, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { syncPath } from '../../disk.js';
-import { ClusterError } from '../../errors.js';
+import { syncPath } from '../../disk.ts';
+import { ClusterError } from '../../errors.ts';
 import {
   type EtcdContents,
   type EtcdRaftState,
@@ -11,13 +11,13 @@ import {
   type SnapshotReadOptions,
   type SnapshotSummary,
   writeEtcdDatabase,
-} from '../../maintenance/index.js';
-import { initialClusterId, initialMembers } from '../../members/members.js';
-import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.js';
-import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
-import { effectiveClusterToken } from './mark.js';
-import { positionAt } from './position.js';
-import { missingDigestError, type SnapshotRestoreOptions } from './restore.js';
+} from '../../maintenance/index.ts';
+import { initialClusterId, initialMembers } from '../../members/members.ts';
+import { encodeEtcdRaftSnapshot, encodeEtcdWal } from './etcd-raft-files.ts';
+import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.ts';
+import { effectiveClusterToken } from './mark.ts';
+import { positionAt } from './position.ts';
+import { missingDigestError, type SnapshotRestoreOptions } from './restore.ts';
 
 /** The WAL file is padded to this size, because etcd recognizes a torn write by the zeros that follow it. */
 const walSegmentBytes = 64_000_000;

@@ -1,8 +1,8 @@
 import { chown, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { quote as shellWord } from 'shlex';
-import { ClusterError, hasCode, isDiskFull } from '../../errors.js';
-import { nodeDisk } from '../../log/node-disk.js';
+import { ClusterError, hasCode, isDiskFull } from '../../errors.ts';
+import { nodeDisk } from '../../log/node-disk.ts';
 
 // Folders of restored data. They are filled under temporary names, and renamed when they are complete.
 

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ClusterError } from '../../errors.js';
+import { ClusterError } from '../../errors.ts';
 
 // A restored cluster is a different cluster from the snapshot's, although its members have the same names, addresses
 // and token: a member with the old data must never be accepted into it. So the ids of a restored cluster also depend on

@@ -1,23 +1,23 @@
 import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncPath } from '../../disk.js';
-import { ClusterError } from '../../errors.js';
-import { Log } from '../../log/log.js';
-import { nodeDisk } from '../../log/node-disk.js';
+import { syncPath } from '../../disk.ts';
+import { ClusterError } from '../../errors.ts';
+import { Log } from '../../log/log.ts';
+import { nodeDisk } from '../../log/node-disk.ts';
 import {
   type Predecessor,
   type SnapshotAmendment,
   SnapshotReader,
   type SnapshotReadOptions,
-} from '../../maintenance/index.js';
-import { initialClusterId, initialMembers } from '../../members/members.js';
-import { type ClusterId, type Term, term } from '../../numbers.js';
-import type { Member } from '../../operations/action.js';
-import { createDataDir, type DataDir, dataDir, encodeIdentity } from '../data/folder.js';
-import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.js';
-import { computeRestoreId, effectiveClusterToken, writeRestoreId } from './mark.js';
-import { positionAt } from './position.js';
-import { type RestoredState, restoredIndex, restoreState } from './state.js';
+} from '../../maintenance/index.ts';
+import { initialClusterId, initialMembers } from '../../members/members.ts';
+import { type ClusterId, type Term, term } from '../../numbers.ts';
+import type { Member } from '../../operations/action.ts';
+import { createDataDir, type DataDir, dataDir, encodeIdentity } from '../data/folder.ts';
+import { checkTargetsEmpty, populateDataDirs, type RestoreTarget } from './folders.ts';
+import { computeRestoreId, effectiveClusterToken, writeRestoreId } from './mark.ts';
+import { positionAt } from './position.ts';
+import { type RestoredState, restoredIndex, restoreState } from './state.ts';
 
 export interface SnapshotRestoreOptions {
   readonly file: string;

@@ -1,16 +1,16 @@
-import { Auth } from '../../auth/auth.js';
-import { SimpleTokenStore } from '../../auth/tokens.js';
-import { Leases } from '../../lease/index.js';
+import { Auth } from '../../auth/auth.ts';
+import { SimpleTokenStore } from '../../auth/tokens.ts';
+import { Leases } from '../../lease/index.ts';
 import {
   authBuckets,
   type SnapshotReader,
   type SnapshotReadOptions,
   yieldToEventLoop,
-} from '../../maintenance/index.js';
-import { Members } from '../../members/members.js';
-import { index, type MemberId, type Revision, revision } from '../../numbers.js';
-import type { Member } from '../../operations/action.js';
-import { Backend, HistoryImporter, Kv } from '../../store/index.js';
+} from '../../maintenance/index.ts';
+import { Members } from '../../members/members.ts';
+import { index, type MemberId, type Revision, revision } from '../../numbers.ts';
+import type { Member } from '../../operations/action.ts';
+import { Backend, HistoryImporter, Kv } from '../../store/index.ts';
 
 interface StateOrder {
   /** Path of the data file, which must not exist. */

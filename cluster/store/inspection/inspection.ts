@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import { type Index, index } from '../../numbers.js';
-import { turnBudget } from '../../turn-budget.js';
-import { storeDamagedError } from '../failures.js';
-import { LeafReader } from './leaf-reader.js';
-import { PageFile, readTreeHeader, type TreeHeader } from './page-file.js';
-import { type AppliedRecord, backendTable, decodeAppliedRecord, type TableChecksums } from './row-hash.js';
-import { TreeWalk } from './tree-walk.js';
+import { type Index, index } from '../../numbers.ts';
+import { turnBudget } from '../../turn-budget.ts';
+import { storeDamagedError } from '../failures.ts';
+import { LeafReader } from './leaf-reader.ts';
+import { PageFile, readTreeHeader, type TreeHeader } from './page-file.ts';
+import { type AppliedRecord, backendTable, decodeAppliedRecord, type TableChecksums } from './row-hash.ts';
+import { TreeWalk } from './tree-walk.ts';
 
 const numberBytes = 8;
 

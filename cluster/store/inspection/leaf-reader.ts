@@ -1,6 +1,6 @@
-import { type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
-import { hashBytes, hashOfRow } from './row-hash.js';
-import { checkPageHeader, type LeafPage, nodeOffsets, pageFlags, pageOffsets, type TreeWalk } from './tree-walk.js';
+import { type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.ts';
+import { hashBytes, hashOfRow } from './row-hash.ts';
+import { checkPageHeader, type LeafPage, nodeOffsets, pageFlags, pageOffsets, type TreeWalk } from './tree-walk.ts';
 
 const big = 1;
 /** A leaf's reference to a value stored in its own pages: the first page, a transaction, and the number of pages. */

@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
-import { storeDamagedError } from '../failures.js';
+import { storeDamagedError } from '../failures.ts';
 
 // Reads LMDB's data file (mdb.c of LMDB 0.9.90, little-endian) without LMDB. LMDB maps the file into memory and does
 // not verify it, so a damaged file crashes the process (SIGSEGV, SIGBUS) or is served as if it were intact.

@@ -5,8 +5,8 @@
 // detected. One in 2^32 other changes is missed. The hash is implemented here because rows are short, and calling a
 // native checksum takes longer.
 
-import { type Index, index } from '../../numbers.js';
-import { storeDamagedError } from '../failures.js';
+import { type Index, index } from '../../numbers.ts';
+import { storeDamagedError } from '../failures.ts';
 
 const wordBytes = 4;
 /** From this length on, creating a DataView pays off. */

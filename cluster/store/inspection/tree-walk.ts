@@ -1,4 +1,4 @@
-import { noPage, type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.js';
+import { noPage, type PageFile, pageHeaderBytes, readUint64LE, type TreeHeader } from './page-file.ts';
 
 // A page: number, transaction, flags, end of the list of node offsets (all little-endian); that list; free space; the
 // nodes.

@@ -1,11 +1,11 @@
-import { readUint64, writeUint64 } from '../../bytes.js';
-import { ClusterError } from '../../errors.js';
-import { CompactionMetrics } from '../../metrics.js';
-import { type Revision, revision } from '../../numbers.js';
-import type { Table } from '../../tables.js';
-import { workOf } from '../../write-debt.js';
-import type { History } from './history.js';
-import type { KeyTree } from './key-tree.js';
+import { readUint64, writeUint64 } from '../../bytes.ts';
+import { ClusterError } from '../../errors.ts';
+import { CompactionMetrics } from '../../metrics.ts';
+import { type Revision, revision } from '../../numbers.ts';
+import type { Table } from '../../tables.ts';
+import { workOf } from '../../write-debt.ts';
+import type { History } from './history.ts';
+import type { KeyTree } from './key-tree.ts';
 import {
   type ChangeId,
   changeIdKey,
@@ -13,7 +13,7 @@ import {
   type RevisionRecord,
   readChangeId,
   sameChangeId,
-} from './records.js';
+} from './records.ts';
 
 const compactedKey = Buffer.from('compacted');
 const sweptKey = Buffer.from('swept');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
-import type { Table, TableSource } from '../../tables.js';
+import { type LeaseId, noLease, type Revision, revision } from '../../numbers.ts';
+import type { Table, TableSource } from '../../tables.ts';
 import {
   type ChainPosition,
   type ChangeId,
@@ -14,7 +14,7 @@ import {
   readChangeId,
   valueOfRecord,
   writeChangeId,
-} from './records.js';
+} from './records.ts';
 
 export interface FoundKey extends KeyVersion {
   readonly key: Uint8Array;

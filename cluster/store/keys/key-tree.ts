@@ -1,7 +1,7 @@
-import { readUint64, writeUint64 } from '../../bytes.js';
-import type { KeyRange } from '../../operations/kv.js';
-import type { RangeOptions, Table, TableSource } from '../../tables.js';
-import { isLive } from './records.js';
+import { readUint64, writeUint64 } from '../../bytes.ts';
+import type { KeyRange } from '../../operations/kv.ts';
+import type { RangeOptions, Table, TableSource } from '../../tables.ts';
+import { isLive } from './records.ts';
 import {
   type Bounds,
   type Directory,
@@ -11,7 +11,7 @@ import {
   narrowBounds,
   rootDirectory,
   rowKey,
-} from './segments.js';
+} from './segments.ts';
 
 // Stores keys of any length in tables that only accept short keys. A key is split into segments of `keySegmentBytes`.
 // Every segment but the last names a directory. The last segment (1 to `keySegmentBytes` long) is a leaf in the deepest

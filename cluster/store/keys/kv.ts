@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { nextKeyAfter } from '../../bytes.js';
-import { ClusterError } from '../../errors.js';
-import { KeyMetrics } from '../../metrics.js';
-import { type LeaseId, noLease, type Revision, revision } from '../../numbers.js';
+import { nextKeyAfter } from '../../bytes.ts';
+import { ClusterError } from '../../errors.ts';
+import { KeyMetrics } from '../../metrics.ts';
+import { type LeaseId, noLease, type Revision, revision } from '../../numbers.ts';
 import type {
   Change,
   Compare,
@@ -18,12 +18,12 @@ import type {
   RangeResult,
   Txn,
   TxnResult,
-} from '../../operations/kv.js';
-import type { TableSource } from '../../tables.js';
-import { Compaction, latestRevision } from './compaction.js';
-import { DeletedRuns } from './deleted-runs.js';
-import { type FoundKey, History, LeasedKeys } from './history.js';
-import { boundsOf, type KeyEntry, KeyTree } from './key-tree.js';
+} from '../../operations/kv.ts';
+import type { TableSource } from '../../tables.ts';
+import { Compaction, latestRevision } from './compaction.ts';
+import { DeletedRuns } from './deleted-runs.ts';
+import { type FoundKey, History, LeasedKeys } from './history.ts';
+import { boundsOf, type KeyEntry, KeyTree } from './key-tree.ts';
 import {
   type ChangeId,
   decodeKeyHead,
@@ -32,8 +32,8 @@ import {
   type KeyHead,
   type RevisionRecord,
   tombstone,
-} from './records.js';
-import { type ComparedPage, checkRevision, KvReader, type ScannedPage } from './view.js';
+} from './records.ts';
+import { type ComparedPage, checkRevision, KvReader, type ScannedPage } from './view.ts';
 
 export interface KvOptions {
   /** Whether the lease exists and may be attached to keys. Default: no lease does. */

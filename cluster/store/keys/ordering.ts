@@ -1,7 +1,7 @@
 // Filters and sorts the result of a range. Filters and sorting do not affect the range's count.
 
-import type { Range } from '../../operations/kv.js';
-import type { FoundKey } from './history.js';
+import type { Range } from '../../operations/kv.ts';
+import type { FoundKey } from './history.ts';
 
 type LoadValue = (found: FoundKey) => Uint8Array;
 type Filters = Pick<Range, 'minModRevision' | 'maxModRevision' | 'minCreateRevision' | 'maxCreateRevision'>;

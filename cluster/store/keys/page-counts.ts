@@ -1,6 +1,6 @@
-import { keyToLatin1 } from '../../bytes.js';
-import type { Revision } from '../../numbers.js';
-import type { KeyRange } from '../../operations/kv.js';
+import { keyToLatin1 } from '../../bytes.ts';
+import type { Revision } from '../../numbers.ts';
+import type { KeyRange } from '../../operations/kv.ts';
 
 const maxBytes = 1024 ** 2;
 /** Approximate memory of an entry, besides its name. */

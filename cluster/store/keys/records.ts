@@ -1,6 +1,6 @@
-import { asBuffer, readUint64, writeUint64 } from '../../bytes.js';
-import { type LeaseId, leaseId, noLease, type Revision, revision } from '../../numbers.js';
-import { maxVarintBytes, VarintReader, writeVarint } from '../../varints.js';
+import { asBuffer, readUint64, writeUint64 } from '../../bytes.ts';
+import { type LeaseId, leaseId, noLease, type Revision, revision } from '../../numbers.ts';
+import { maxVarintBytes, VarintReader, writeVarint } from '../../varints.ts';
 
 // Two kinds of rows. A *record* is one change of one key, stored under its revision and never modified:
 //

@@ -1,10 +1,10 @@
-import { readUint64, writeUint64 } from '../../bytes.js';
-import { noLease, type Revision, revision } from '../../numbers.js';
-import type { Table, TableSource } from '../../tables.js';
-import { Compaction, latestRevision, markCompacted } from './compaction.js';
-import { History, LeasedKeys } from './history.js';
-import { KeyTree } from './key-tree.js';
-import { type ChangeId, decodeKeyHead, encodeKeyHead, type KeyHead, type RevisionRecord } from './records.js';
+import { readUint64, writeUint64 } from '../../bytes.ts';
+import { noLease, type Revision, revision } from '../../numbers.ts';
+import type { Table, TableSource } from '../../tables.ts';
+import { Compaction, latestRevision, markCompacted } from './compaction.ts';
+import { History, LeasedKeys } from './history.ts';
+import { KeyTree } from './key-tree.ts';
+import { type ChangeId, decodeKeyHead, encodeKeyHead, type KeyHead, type RevisionRecord } from './records.ts';
 
 /** One change of one key, with its position. */
 export interface Change {

@@ -1,7 +1,7 @@
-import { keyToLatin1 } from '../../bytes.js';
-import { ClusterError } from '../../errors.js';
-import { addInterval, containsKey, type Interval, union } from '../../operations/intervals.js';
-import type { KeyRange, Operation, Txn } from '../../operations/kv.js';
+import { keyToLatin1 } from '../../bytes.ts';
+import { ClusterError } from '../../errors.ts';
+import { addInterval, containsKey, type Interval, union } from '../../operations/intervals.ts';
+import type { KeyRange, Operation, Txn } from '../../operations/kv.ts';
 
 /** The keys that a branch may write, including both branches of nested txns. */
 interface Footprint {

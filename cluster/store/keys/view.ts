@@ -1,13 +1,13 @@
-import { nextKeyAfter } from '../../bytes.js';
-import { ClusterError } from '../../errors.js';
-import { noLease, type Revision, revision } from '../../numbers.js';
-import type { Compare, KeyRange, KeyValue, Range, RangeResult } from '../../operations/kv.js';
-import type { DeletedRuns } from './deleted-runs.js';
-import type { FoundKey, History } from './history.js';
-import { boundsOf, type KeyTree } from './key-tree.js';
-import { filterAndSort, isAscendingKeyOrder, needsFullScan } from './ordering.js';
-import { PageCounts } from './page-counts.js';
-import { decodeKeyHead, decodeVersion, isLive, type KeyVersion } from './records.js';
+import { nextKeyAfter } from '../../bytes.ts';
+import { ClusterError } from '../../errors.ts';
+import { noLease, type Revision, revision } from '../../numbers.ts';
+import type { Compare, KeyRange, KeyValue, Range, RangeResult } from '../../operations/kv.ts';
+import type { DeletedRuns } from './deleted-runs.ts';
+import type { FoundKey, History } from './history.ts';
+import { boundsOf, type KeyTree } from './key-tree.ts';
+import { filterAndSort, isAscendingKeyOrder, needsFullScan } from './ordering.ts';
+import { PageCounts } from './page-counts.ts';
+import { decodeKeyHead, decodeVersion, isLive, type KeyVersion } from './records.ts';
 
 const none = new Uint8Array(0);
 

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { existsSync, statSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
-import { type ByteSource, FileSource } from '../../byte-source.js';
-import { syncPath } from '../../disk.js';
-import { type Index, index } from '../../numbers.js';
-import type { TableSource } from '../../tables.js';
-import { diagnoseStoreError } from '../failures.js';
-import { type StoreChecksums, verifyStoreFile } from '../inspection/inspection.js';
-import { PageFile } from '../inspection/page-file.js';
-import type { TableChecksums } from '../inspection/row-hash.js';
-import { copyCompact, copyPages, DefragCopy, removeDefragCopy } from './copies.js';
-import * as file from './data-file.js';
-import { LayeredTable, type LmdbTable } from './layered-table.js';
-import { LiveSnapshot } from './live-snapshot.js';
-import { StateView } from './state-view.js';
+import { type ByteSource, FileSource } from '../../byte-source.ts';
+import { syncPath } from '../../disk.ts';
+import { type Index, index } from '../../numbers.ts';
+import type { TableSource } from '../../tables.ts';
+import { diagnoseStoreError } from '../failures.ts';
+import { type StoreChecksums, verifyStoreFile } from '../inspection/inspection.ts';
+import { PageFile } from '../inspection/page-file.ts';
+import type { TableChecksums } from '../inspection/row-hash.ts';
+import { copyCompact, copyPages, DefragCopy, removeDefragCopy } from './copies.ts';
+import * as file from './data-file.ts';
+import { LayeredTable, type LmdbTable } from './layered-table.ts';
+import { LiveSnapshot } from './live-snapshot.ts';
+import { StateView } from './state-view.ts';
 
 export interface BackendOptions {
   /** Path of the data file, in an existing folder. LMDB creates a lock file next to it (`path`-lock). */

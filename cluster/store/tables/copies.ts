@@ -1,12 +1,12 @@
 import { renameSync } from 'node:fs';
 import { chmod, copyFile, rm, writeFile } from 'node:fs/promises';
 import type { Transaction } from 'lmdb';
-import { syncPath } from '../../disk.js';
-import type { Index } from '../../numbers.js';
-import { diagnoseStoreError } from '../failures.js';
-import { verifyStoreFile } from '../inspection/inspection.js';
-import { PageFile } from '../inspection/page-file.js';
-import * as file from './data-file.js';
+import { syncPath } from '../../disk.ts';
+import type { Index } from '../../numbers.ts';
+import { diagnoseStoreError } from '../failures.ts';
+import { verifyStoreFile } from '../inspection/inspection.ts';
+import { PageFile } from '../inspection/page-file.ts';
+import * as file from './data-file.ts';
 
 // Copies of the data file, made while it is being written.
 

@@ -1,17 +1,17 @@
 import { access, constants, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { open, type RootDatabase, type Transaction } from 'lmdb';
-import { syncPath } from '../../disk.js';
-import { type Index, index } from '../../numbers.js';
-import { storeError } from '../failures.js';
+import { syncPath } from '../../disk.ts';
+import { type Index, index } from '../../numbers.ts';
+import { storeError } from '../failures.ts';
 import {
   appliedIndexKey,
   backendTable,
   decodeAppliedIndex,
   encodeAppliedRecord,
   type TableChecksums,
-} from '../inspection/row-hash.js';
-import type { LmdbTable } from './layered-table.js';
+} from '../inspection/row-hash.ts';
+import type { LmdbTable } from './layered-table.ts';
 
 // The LMDB file that holds the state. LMDB does not verify what it reads, so a file is inspected before it is opened.
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { Database, Transaction } from 'lmdb';
-import { asBuffer, compareLatin1, keyFromLatin1, keyToLatin1 } from '../../bytes.js';
-import { maxTableKeyBytes, type RangeOptions, type Table } from '../../tables.js';
-import { hashOfRow } from '../inspection/row-hash.js';
-import { firstKey, Overlay, rowRange, type Write } from './overlay.js';
+import { asBuffer, compareLatin1, keyFromLatin1, keyToLatin1 } from '../../bytes.ts';
+import { maxTableKeyBytes, type RangeOptions, type Table } from '../../tables.ts';
+import { hashOfRow } from '../inspection/row-hash.ts';
+import { firstKey, Overlay, rowRange, type Write } from './overlay.ts';
 
 /** A key may be given as latin1. Keys are always read as bytes. */
 export type LmdbTable = Database<Buffer, Uint8Array | string>;

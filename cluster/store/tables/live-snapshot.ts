@@ -1,6 +1,6 @@
-import { type ByteSource, FileSource } from '../../byte-source.js';
-import { PinnedState } from './copies.js';
-import type { LmdbRoot } from './data-file.js';
+import { type ByteSource, FileSource } from '../../byte-source.ts';
+import { PinnedState } from './copies.ts';
+import type { LmdbRoot } from './data-file.ts';
 
 /** The fraction by which the data file may grow before the snapshot switches to a copy. */
 const maxGrowth = 1 / 32;

@@ -1,7 +1,7 @@
 // Writes to one table that are not in LMDB yet. One overlay takes new writes while the previous one is being committed.
 
-import { compareLatin1, keyToLatin1 } from '../../bytes.js';
-import type { RangeOptions } from '../../tables.js';
+import { compareLatin1, keyToLatin1 } from '../../bytes.ts';
+import type { RangeOptions } from '../../tables.ts';
 
 /** Estimated overhead per write, for the memory limit: a Map slot, an object, a string header, a view. */
 const writeBytes = 160;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { Transaction } from 'lmdb';
-import { ClusterError } from '../../errors.js';
-import type { Index } from '../../numbers.js';
-import type { RangeOptions, Table, TableSource } from '../../tables.js';
-import { verifyPages } from '../inspection/inspection.js';
-import type { PageFile } from '../inspection/page-file.js';
-import { type LmdbTable, readRows } from './layered-table.js';
+import { ClusterError } from '../../errors.ts';
+import type { Index } from '../../numbers.ts';
+import type { RangeOptions, Table, TableSource } from '../../tables.ts';
+import { verifyPages } from '../inspection/inspection.ts';
+import type { PageFile } from '../inspection/page-file.ts';
+import { type LmdbTable, readRows } from './layered-table.ts';
 
 /**
  * The state at one index, readable while writes continue. LMDB cannot reuse its pages meanwhile, so a view is held only

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { quotaCostBytes } from '../../../cluster/alarms/alarms.js';
-import { memberId, revision } from '../../../cluster/numbers.js';
-import type { Action, AlarmKind } from '../../../cluster/operations/action.js';
-import { inside, put, range, remove, txn } from '../apply/kv-words.js';
-import { openReplica } from '../apply/replica.js';
-import * as op from '../auth/operations.js';
+import { quotaCostBytes } from '../../../cluster/alarms/alarms.ts';
+import { memberId, revision } from '../../../cluster/numbers.ts';
+import type { Action, AlarmKind } from '../../../cluster/operations/action.ts';
+import { inside, put, range, remove, txn } from '../apply/kv-words.ts';
+import { openReplica } from '../apply/replica.ts';
+import * as op from '../auth/operations.ts';
 
 type Change = 'raise' | 'activate' | 'disarm';
 const change = (kind: Change, alarm: AlarmKind, member = 1n): Action => ({

@@ -1,4 +1,4 @@
-import * as services from '../../../cluster/wire/services.js';
+import * as services from '../../../cluster/wire/services.ts';
 
 // Who may call what while auth is on. Every method of every service stands here, so that none is ever served without
 // somebody having decided about it (CVE-2026-33413).

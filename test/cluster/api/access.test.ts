@@ -1,11 +1,11 @@
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { randomTokenPrefix } from '../../../cluster/auth/tokens.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import { kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
-import { addPasswordless, addRole, enable, grant, permit } from '../auth/operations.js';
-import { type AnyMethod, accessTable, allMethods, type Decision, type Row } from './access-table.js';
-import { startMember, type TestMember } from './member.js';
+import { randomTokenPrefix } from '../../../cluster/auth/tokens.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import { kvMethods, leaseMethods } from '../../../cluster/wire/services.ts';
+import { addPasswordless, addRole, enable, grant, permit } from '../auth/operations.ts';
+import { type AnyMethod, accessTable, allMethods, type Decision, type Row } from './access-table.ts';
+import { startMember, type TestMember } from './member.ts';
 
 type Verdict = Decision | 'not served';
 

@@ -1,9 +1,9 @@
 import { X509Certificate } from 'node:crypto';
 import { Agent, request as httpsRequest } from 'node:https';
 import test from 'ava';
-import type { AuditLevel, AuditRecord, AuditSink } from '../../../cluster/api/audit.js';
-import { testAuthority } from '../../support/certificates.js';
-import { post, startFront, type TestFront } from './http/front.js';
+import type { AuditLevel, AuditRecord, AuditSink } from '../../../cluster/api/audit.ts';
+import { testAuthority } from '../../support/certificates.ts';
+import { post, startFront, type TestFront } from './http/front.ts';
 
 class Kept implements AuditSink {
   readonly level: AuditLevel;

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
 import { Etcd3, type IOptions } from 'etcd3';
-import { testAuthority } from '../../support/certificates.js';
-import { startMember } from './member.js';
+import { testAuthority } from '../../support/certificates.ts';
+import { startMember } from './member.ts';
 
 // The npm client `etcd3` has its own protobuf descriptions, its own codec and its own idea of what a server does.
 

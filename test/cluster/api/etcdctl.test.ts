@@ -1,11 +1,11 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { type TestAuthority, testAuthority } from '../../support/certificates.js';
-import { type Etcdctl, etcdctlFor } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { requires } from '../../support/required-tools.js';
-import { startMember } from './member.js';
+import { type TestAuthority, testAuthority } from '../../support/certificates.ts';
+import { type Etcdctl, etcdctlFor } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startMember } from './member.ts';
 
 const etcdctl = requires('etcdctl');
 

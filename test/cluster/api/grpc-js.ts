@@ -1,6 +1,6 @@
 import { Client, type ClientDuplexStream, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import type { AnyMethod } from './access-table.js';
+import type { AnyMethod } from './access-table.ts';
 
 /**
  * Calls of a server by grpc-js, and what comes of them as plain values: so that two servers' answers can be compared.

@@ -7,11 +7,11 @@ import {
   healthMethods,
   kvMethods,
   maintenanceMethods,
-} from '../../../cluster/wire/services.js';
-import { fc } from '../../support/fast-check.js';
-import { messagesOf, ownProtos } from '../wire/protos.js';
-import { samplesOf } from '../wire/samples.js';
-import { startMember } from './member.js';
+} from '../../../cluster/wire/services.ts';
+import { fc } from '../../support/fast-check.ts';
+import { messagesOf, ownProtos } from '../wire/protos.ts';
+import { samplesOf } from '../wire/samples.ts';
+import { startMember } from './member.ts';
 
 const methods = [kvMethods, authMethods, clusterMethods, maintenanceMethods].flatMap((service) =>
   Object.values(service),

@@ -1,6 +1,6 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from 'node:http2';
 import type { ExecutionContext } from 'ava';
-import type { TestMember } from './member.js';
+import type { TestMember } from './member.ts';
 
 // Calls as bytes, for what no gRPC client would send.
 

@@ -1,12 +1,12 @@
 import test from 'ava';
 import bcrypt from 'bcrypt';
-import { noMember } from '../../../cluster/numbers.js';
-import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
-import { Server } from '../../differential/server.js';
-import { startOurs } from '../../differential/servers.js';
-import { until } from '../../support/wait.js';
-import { startMember } from './member.js';
-import { answered, callsTo } from './situations.js';
+import { noMember } from '../../../cluster/numbers.ts';
+import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.ts';
+import { Server } from '../../differential/server.ts';
+import { startOurs } from '../../differential/servers.ts';
+import { until } from '../../support/wait.ts';
+import { startMember } from './member.ts';
+import { answered, callsTo } from './situations.ts';
 
 // What etcd 3.4 does not have, or has with nothing to compare by.
 // conformance: Auth.AuthStatus Auth.UserAdd{hashedPassword} Auth.UserChangePassword{hashedPassword}

@@ -1,9 +1,9 @@
 import type { ServiceError } from '@grpc/grpc-js';
-import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { ClusterError } from '../../../cluster/errors.js';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
 import type { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
-import { bytes } from '../../support/bytes.js';
+import { authMethods, clusterMethods, kvMethods, maintenanceMethods } from '../../../cluster/wire/services.ts';
+import { bytes } from '../../support/bytes.ts';
 
 // What a client can do wrong, in order: later situations build on what earlier ones left behind.
 

@@ -1,9 +1,9 @@
 import type { ExecutionContext } from 'ava';
-import type { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { startMember } from './member.js';
-import { answered, authSituations, callsTo, keySituations, type Situation } from './situations.js';
+import type { FailoverCaller } from '../../../cluster/client/cluster-calls.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startMember } from './member.ts';
+import { answered, authSituations, callsTo, keySituations, type Situation } from './situations.ts';
 
 const etcd = requires('etcd');
 

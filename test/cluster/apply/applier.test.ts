@@ -1,10 +1,10 @@
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { index, leaseId, memberId, revision } from '../../../cluster/numbers.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import * as op from '../auth/operations.js';
-import { put, range, remove, txn } from './kv-words.js';
-import { commandEntry, entry, initial, openReplica, outcomeText, type Replica } from './replica.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { index, leaseId, memberId, revision } from '../../../cluster/numbers.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import * as op from '../auth/operations.ts';
+import { put, range, remove, txn } from './kv-words.ts';
+import { commandEntry, entry, initial, openReplica, outcomeText, type Replica } from './replica.ts';
 
 const compact = (at: number): Action => ({ kind: 'compact', revision: revision(at) });
 const withLease = (key: string): Action => ({ ...put(key), lease: leaseId(9n) });

@@ -1,10 +1,10 @@
 // Sets the recursion limit that members have.
-import '../../../cluster/wire/method.js';
+import '../../../cluster/wire/method.ts';
 import test from 'ava';
-import { decodeCommand, encodeCommand } from '../../../cluster/apply/command.js';
-import { authRevision, index, leaseId, memberId, revision, term } from '../../../cluster/numbers.js';
-import type { Access, Action } from '../../../cluster/operations/action.js';
-import { fc } from '../../support/fast-check.js';
+import { decodeCommand, encodeCommand } from '../../../cluster/apply/command.ts';
+import { authRevision, index, leaseId, memberId, revision, term } from '../../../cluster/numbers.ts';
+import type { Access, Action } from '../../../cluster/operations/action.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const bytes = fc.uint8Array({ maxLength: 40 });
 const text = fc.string({ unit: 'grapheme', maxLength: 12 });

@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava';
-import { authRevision, leaseId, revision, term } from '../../../cluster/numbers.js';
-import type { Action, Caller } from '../../../cluster/operations/action.js';
-import { fc } from '../../support/fast-check.js';
-import * as op from '../auth/operations.js';
-import { annsGrants } from './grants.js';
-import { compare, put, range, remove, txn } from './kv-words.js';
-import { commandEntry, openReplica, outcomeText, type Replica } from './replica.js';
+import { authRevision, leaseId, revision, term } from '../../../cluster/numbers.ts';
+import type { Action, Caller } from '../../../cluster/operations/action.ts';
+import { fc } from '../../support/fast-check.ts';
+import * as op from '../auth/operations.ts';
+import { annsGrants } from './grants.ts';
+import { compare, put, range, remove, txn } from './kv-words.ts';
+import { commandEntry, openReplica, outcomeText, type Replica } from './replica.ts';
 
 // Members that apply the same entries must come to the same state and the same outcomes, whenever they were restarted.
 

@@ -1,13 +1,13 @@
-import { connect } from '../../../cluster/client/client.js';
-import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
-import { deleteRangeToProto, putToProto, txnToProto } from '../../../cluster/wire/requests.js';
-import { kvMethods } from '../../../cluster/wire/services.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { carryOut, password } from '../auth/real-etcd.js';
-import { annsGrants, grants } from './grants.js';
+import { connect } from '../../../cluster/client/client.ts';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.ts';
+import { deleteRangeToProto, putToProto, txnToProto } from '../../../cluster/wire/requests.ts';
+import { kvMethods } from '../../../cluster/wire/services.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { carryOut, password } from '../auth/real-etcd.ts';
+import { annsGrants, grants } from './grants.ts';
 
 function attempt(calls: FailoverCaller, action: Put | DeleteRange | Txn): Promise<unknown> {
   if (action.kind === 'put') return calls.anywhere(kvMethods.put, putToProto(action), 'once');

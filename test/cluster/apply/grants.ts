@@ -1,9 +1,9 @@
-import type { ClusterErrorCode } from '../../../cluster/errors.js';
-import { revision } from '../../../cluster/numbers.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
-import { addRole, addUser, grant as grantRole, permit, withRoot } from '../auth/operations.js';
-import { compare, inside, put, range, remove, txn } from './kv-words.js';
+import type { ClusterErrorCode } from '../../../cluster/errors.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.ts';
+import { addRole, addUser, grant as grantRole, permit, withRoot } from '../auth/operations.ts';
+import { compare, inside, put, range, remove, txn } from './kv-words.ts';
 
 /** Gives user ann read-write on [b, d), read on [d, f) and write on x. */
 export const annsGrants = [

@@ -1,6 +1,6 @@
-import { noLease, revision } from '../../../cluster/numbers.js';
-import type { Compare, DeleteRange, Operation, Put, Range, Txn } from '../../../cluster/operations/kv.js';
-import { keys } from '../auth/operations.js';
+import { noLease, revision } from '../../../cluster/numbers.ts';
+import type { Compare, DeleteRange, Operation, Put, Range, Txn } from '../../../cluster/operations/kv.ts';
+import { keys } from '../auth/operations.ts';
 
 // Short words for operations on keys in tests.
 

@@ -1,12 +1,12 @@
 import test from 'ava';
-import { type LeaseId, leaseId, noLease, revision, term } from '../../../cluster/numbers.js';
-import type { Action, LeaseAction } from '../../../cluster/operations/action.js';
-import type { Put } from '../../../cluster/operations/kv.js';
-import { fc } from '../../support/fast-check.js';
-import * as op from '../auth/operations.js';
-import { annsGrants } from './grants.js';
-import { inside, put, range, remove, txn } from './kv-words.js';
-import { commandEntry, openReplica, outcomeText, type Replica } from './replica.js';
+import { type LeaseId, leaseId, noLease, revision, term } from '../../../cluster/numbers.ts';
+import type { Action, LeaseAction } from '../../../cluster/operations/action.ts';
+import type { Put } from '../../../cluster/operations/kv.ts';
+import { fc } from '../../support/fast-check.ts';
+import * as op from '../auth/operations.ts';
+import { annsGrants } from './grants.ts';
+import { inside, put, range, remove, txn } from './kv-words.ts';
+import { commandEntry, openReplica, outcomeText, type Replica } from './replica.ts';
 
 const five = leaseId(5n);
 const six = leaseId(6n);

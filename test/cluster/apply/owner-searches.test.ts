@@ -1,8 +1,8 @@
 import test from 'ava';
-import { memberId, revision } from '../../../cluster/numbers.js';
-import { get, put, txn } from '../store/operations.js';
-import { countRowsRead } from '../store/row-counter.js';
-import { commandEntry, openReplica, outcomeText } from './replica.js';
+import { memberId, revision } from '../../../cluster/numbers.ts';
+import { get, put, txn } from '../store/operations.ts';
+import { countRowsRead } from '../store/row-counter.ts';
+import { commandEntry, openReplica, outcomeText } from './replica.ts';
 
 const other = memberId(8n);
 const oldest = { limit: 1, order: 'ascend', target: 'create' } as const;

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { PermissionChecker } from '../../../cluster/apply/permissions.js';
-import { Auth } from '../../../cluster/auth/auth.js';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { authRevision, memberId, revision } from '../../../cluster/numbers.js';
-import type { Action, Caller } from '../../../cluster/operations/action.js';
-import { memoryTables } from '../auth/memory-tables.js';
-import * as op from '../auth/operations.js';
-import { annsGrants, grants, holes } from './grants.js';
-import { inside, put, range, remove, txn } from './kv-words.js';
+import { PermissionChecker } from '../../../cluster/apply/permissions.ts';
+import { Auth } from '../../../cluster/auth/auth.ts';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { authRevision, memberId, revision } from '../../../cluster/numbers.ts';
+import type { Action, Caller } from '../../../cluster/operations/action.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
+import * as op from '../auth/operations.ts';
+import { annsGrants, grants, holes } from './grants.ts';
+import { inside, put, range, remove, txn } from './kv-words.ts';
 
 function fixture(enabled = true) {
   const auth = new Auth(memoryTables(), new SimpleTokenStore({ now: () => 0 }));

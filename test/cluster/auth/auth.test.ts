@@ -1,11 +1,11 @@
 import test from 'ava';
-import { Auth } from '../../../cluster/auth/auth.js';
-import { checkAccessDeclaration } from '../../../cluster/auth/declaration.js';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { authRevision } from '../../../cluster/numbers.js';
-import type { AccessDeclaration, AuthOperation } from '../../../cluster/operations/action.js';
-import { memoryTables } from './memory-tables.js';
+import { Auth } from '../../../cluster/auth/auth.ts';
+import { checkAccessDeclaration } from '../../../cluster/auth/declaration.ts';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { authRevision } from '../../../cluster/numbers.ts';
+import type { AccessDeclaration, AuthOperation } from '../../../cluster/operations/action.ts';
+import { memoryTables } from './memory-tables.ts';
 import {
   addPasswordless,
   addRole,
@@ -23,8 +23,8 @@ import {
   revoke,
   unpermit,
   withRoot,
-} from './operations.js';
-import { ann, situations } from './situations.js';
+} from './operations.ts';
+import { ann, situations } from './situations.ts';
 
 function authAfter(operations: readonly AuthOperation[]) {
   const tables = memoryTables();

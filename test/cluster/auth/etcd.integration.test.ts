@@ -1,10 +1,10 @@
 import type { ExecutionContext } from 'ava';
-import { connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { carryOut } from './real-etcd.js';
-import { type Situation, situations } from './situations.js';
+import { connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { carryOut } from './real-etcd.ts';
+import { type Situation, situations } from './situations.ts';
 
 // A real etcd is held against the same situations as our own rules.
 

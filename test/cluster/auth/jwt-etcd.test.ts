@@ -1,13 +1,13 @@
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { JwtTokens } from '../../../cluster/auth/jwt.js';
-import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { authRevision } from '../../../cluster/numbers.js';
-import { authMethods, kvMethods } from '../../../cluster/wire/services.js';
-import { startEtcd } from '../../support/etcd.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { requires } from '../../support/required-tools.js';
+import { JwtTokens } from '../../../cluster/auth/jwt.ts';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.ts';
+import { authRevision } from '../../../cluster/numbers.ts';
+import { authMethods, kvMethods } from '../../../cluster/wire/services.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { requires } from '../../support/required-tools.ts';
 
 requires('etcd').test('a real etcd accepts our signed tokens, and we accept its tokens', async (t) => {
   const folder = temporaryFolder(t);

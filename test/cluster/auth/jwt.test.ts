@@ -2,16 +2,16 @@ import { createHmac, createPublicKey, generateKeyPairSync, type KeyObject, rando
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { Auth } from '../../../cluster/auth/auth.js';
-import { Authenticator } from '../../../cluster/auth/authenticator.js';
-import { JwtTokens } from '../../../cluster/auth/jwt.js';
-import { type JwtOptions, type SignMethod, signMethods } from '../../../cluster/auth/jwt-options.js';
-import { PasswordHasher } from '../../../cluster/auth/passwords.js';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { authRevision, index } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { memoryTables } from './memory-tables.js';
-import { addUser, changePassword, withRoot } from './operations.js';
+import { Auth } from '../../../cluster/auth/auth.ts';
+import { Authenticator } from '../../../cluster/auth/authenticator.ts';
+import { JwtTokens } from '../../../cluster/auth/jwt.ts';
+import { type JwtOptions, type SignMethod, signMethods } from '../../../cluster/auth/jwt-options.ts';
+import { PasswordHasher } from '../../../cluster/auth/passwords.ts';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { authRevision, index } from '../../../cluster/numbers.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { memoryTables } from './memory-tables.ts';
+import { addUser, changePassword, withRoot } from './operations.ts';
 
 interface Pair {
   readonly publicKey: string;

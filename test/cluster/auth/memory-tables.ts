@@ -1,4 +1,4 @@
-import type { RangeOptions, Table, TableSource } from '../../../cluster/tables.js';
+import type { RangeOptions, Table, TableSource } from '../../../cluster/tables.ts';
 
 /** Ordered tables without a disk, for what only needs somewhere to put its rows. */
 export function memoryTables(): TableSource {

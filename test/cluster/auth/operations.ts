@@ -1,4 +1,4 @@
-import type { Access, AuthOperation, Permission } from '../../../cluster/operations/action.js';
+import type { Access, AuthOperation, Permission } from '../../../cluster/operations/action.ts';
 
 // Short words for auth operations in tests.
 

@@ -1,5 +1,5 @@
-import type { EtcdClient } from '../../../cluster/client/client.js';
-import type { AuthOperation } from '../../../cluster/operations/action.js';
+import type { EtcdClient } from '../../../cluster/client/client.ts';
+import type { AuthOperation } from '../../../cluster/operations/action.ts';
 
 /** Of ann and root; other users have none, which saves the time to hash them. */
 export const password = 'the same for both';

@@ -1,11 +1,11 @@
 import test from 'ava';
-import { Auth } from '../../../cluster/auth/auth.js';
-import { Authenticator } from '../../../cluster/auth/authenticator.js';
-import { PasswordHasher } from '../../../cluster/auth/passwords.js';
-import { formatSimpleToken, randomTokenPrefix, SimpleTokenStore, tokenIndex } from '../../../cluster/auth/tokens.js';
-import { index } from '../../../cluster/numbers.js';
-import { memoryTables } from './memory-tables.js';
-import { addPasswordless, addUser, authenticate, disable, withRoot } from './operations.js';
+import { Auth } from '../../../cluster/auth/auth.ts';
+import { Authenticator } from '../../../cluster/auth/authenticator.ts';
+import { PasswordHasher } from '../../../cluster/auth/passwords.ts';
+import { formatSimpleToken, randomTokenPrefix, SimpleTokenStore, tokenIndex } from '../../../cluster/auth/tokens.ts';
+import { index } from '../../../cluster/numbers.ts';
+import { memoryTables } from './memory-tables.ts';
+import { addPasswordless, addUser, authenticate, disable, withRoot } from './operations.ts';
 
 const signal = new AbortController().signal;
 

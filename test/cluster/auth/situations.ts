@@ -1,5 +1,5 @@
-import type { ClusterErrorCode } from '../../../cluster/errors.js';
-import type { AuthOperation } from '../../../cluster/operations/action.js';
+import type { ClusterErrorCode } from '../../../cluster/errors.ts';
+import type { AuthOperation } from '../../../cluster/operations/action.ts';
 import {
   addRole,
   addUser,
@@ -14,7 +14,7 @@ import {
   revoke,
   unpermit,
   withRoot,
-} from './operations.js';
+} from './operations.ts';
 
 /** An operation, where it happens, and what comes of it: `counts` is a success that raises the auth revision. */
 export interface Situation {

@@ -3,13 +3,13 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { crc32c } from '@node-rs/crc32';
 import test from 'ava';
-import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/format.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { etcdMinorVersion } from '../../support/etcd.js';
-import { etcdutl } from '../../support/etcdctl.js';
-import { fc } from '../../support/fast-check.js';
-import { requires } from '../../support/required-tools.js';
-import { boltFile, type Content, numbered, readAll, row } from './files.js';
+import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/format.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { etcdMinorVersion } from '../../support/etcd.ts';
+import { etcdutl } from '../../support/etcdctl.ts';
+import { fc } from '../../support/fast-check.ts';
+import { requires } from '../../support/required-tools.ts';
+import { boltFile, type Content, numbered, readAll, row } from './files.ts';
 
 const etcdctl = requires('etcd', 'etcdctl');
 

@@ -1,8 +1,8 @@
 import { open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { BoltReader, BoltWriter, type Row } from '../../../cluster/bolt/index.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { BoltReader, BoltWriter, type Row } from '../../../cluster/bolt/index.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 /** Rows by bucket. */
 export type Content = Readonly<Record<string, readonly Row[]>>;

@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type ServerHttp2Session } from 'node:http2';
 import test, { type ExecutionContext } from 'ava';
-import type { ClientTls, TransportOptions } from '../../../cluster/client/channel.js';
-import { ChannelPool } from '../../../cluster/client/channel-pool.js';
-import { EtcdClient } from '../../../cluster/client/client.js';
-import { parseEndpoint } from '../../../cluster/client/endpoint.js';
-import { testAuthority } from '../../support/certificates.js';
-import { freePort } from '../../support/ports.js';
-import { until } from '../../support/wait.js';
+import type { ClientTls, TransportOptions } from '../../../cluster/client/channel.ts';
+import { ChannelPool } from '../../../cluster/client/channel-pool.ts';
+import { EtcdClient } from '../../../cluster/client/client.ts';
+import { parseEndpoint } from '../../../cluster/client/endpoint.ts';
+import { testAuthority } from '../../support/certificates.ts';
+import { freePort } from '../../support/ports.ts';
+import { until } from '../../support/wait.ts';
 
 /** A gRPC server that counts its connections, and responds to every call with an empty message unless it hangs. */
 async function listen(t: ExecutionContext, port: number) {

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { Server, ServerCredentials, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { type ConnectOptions, connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { kvMethods } from '../../../cluster/wire/services.js';
-import { testAuthority } from '../../support/certificates.js';
-import { freePort } from '../../support/ports.js';
-import { until } from '../../support/wait.js';
+import { type ConnectOptions, connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { kvMethods } from '../../../cluster/wire/services.ts';
+import { testAuthority } from '../../support/certificates.ts';
+import { freePort } from '../../support/ports.ts';
+import { until } from '../../support/wait.ts';
 
 type Answer = 'serve' | 'hang' | { code: number; details: string };
 

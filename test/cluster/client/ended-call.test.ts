@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
-import { connect } from '../../../cluster/client/client.js';
+import { connect } from '../../../cluster/client/client.ts';
 
 const ends = {
   'without a response': (stream: ServerHttp2Stream) => stream.close(),

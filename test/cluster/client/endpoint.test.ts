@@ -1,6 +1,6 @@
 import test from 'ava';
-import { parseEndpoint } from '../../../cluster/client/endpoint.js';
-import { ClusterError } from '../../../cluster/errors.js';
+import { parseEndpoint } from '../../../cluster/client/endpoint.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
 
 const read: readonly (readonly [text: string, secure: boolean, host: string, port: number])[] = [
   ['https://10.0.0.1:2379', true, '10.0.0.1', 2379],

@@ -1,11 +1,11 @@
 import type { ExecutionContext } from 'ava';
-import { connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { revision } from '../../../cluster/numbers.js';
-import { keysWithPrefix, putOperation, rangeOperation } from '../../../cluster/operations/kv.js';
-import { type TestAuthority, testAuthority } from '../../support/certificates.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
+import { connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { keysWithPrefix, putOperation, rangeOperation } from '../../../cluster/operations/kv.ts';
+import { type TestAuthority, testAuthority } from '../../support/certificates.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const etcd = requires('etcd');
 const text = (bytes: Uint8Array | undefined): string => Buffer.from(bytes ?? []).toString();

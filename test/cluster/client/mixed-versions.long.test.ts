@@ -1,8 +1,8 @@
-import { connect } from '../../../cluster/client/client.js';
-import { binaryOf, withVersions } from '../../support/etcd-releases.js';
-import { requires } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
-import { etcdCluster } from '../../wizard/operations/restore/etcd-data.js';
+import { connect } from '../../../cluster/client/client.ts';
+import { binaryOf, withVersions } from '../../support/etcd-releases.ts';
+import { requires } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
+import { etcdCluster } from '../../wizard/operations/restore/etcd-data.ts';
 
 const withTools = withVersions(['3.4'], requires('etcd-3.5', 'etcdctl'));
 

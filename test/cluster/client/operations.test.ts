@@ -1,5 +1,5 @@
 import test from 'ava';
-import { everything, keysWithPrefix } from '../../../cluster/operations/kv.js';
+import { everything, keysWithPrefix } from '../../../cluster/operations/kv.ts';
 
 const ranges: readonly (readonly [prefix: number[], end: number[]])[] = [
   [[0x61], [0x62]],

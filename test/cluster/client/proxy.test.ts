@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import test from 'ava';
 import { EtcdClient } from '#cluster';
-import { findEtcdctlProxy, parseEndpoint, proxyForEndpoint } from '../../../cluster/client/endpoint.js';
+import { findEtcdctlProxy, parseEndpoint, proxyForEndpoint } from '../../../cluster/client/endpoint.ts';
 
 const proxy = 'http://ann:secret@proxy.example:3128';
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { parseAuthToken } from '../../../cluster/config/flags/auth-token.js';
+import { parseAuthToken } from '../../../cluster/config/flags/auth-token.ts';
 
 test('all values of --auth-token in etcd are accepted', (t) => {
   t.deepEqual(parseAuthToken('simple'), { kind: 'simple' });

@@ -6,9 +6,9 @@ import {
   loadConfigFile,
   type MemberConfig,
   readMemberConfig,
-} from '../../../cluster/config/index.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../support/folders.js';
+} from '../../../cluster/config/index.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 async function read(t: ExecutionContext, yaml: string | Buffer, args: readonly string[] = [], environment = {}) {
   const path = join(temporaryFolder(t), 'etcd.conf.yml');

@@ -1,11 +1,11 @@
 import type { ExecutionContext } from 'ava';
-import { isFlagName } from '../../../cluster/config/flags/flags.js';
-import { findReplacementFlag } from '../../../cluster/config/flags/renamed.js';
-import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { execute } from '../../support/programs.js';
-import { requires } from '../../support/required-tools.js';
+import { isFlagName } from '../../../cluster/config/flags/flags.ts';
+import { findReplacementFlag } from '../../../cluster/config/flags/renamed.ts';
+import { type FlagFinding, readMemberConfig } from '../../../cluster/config/index.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { execute } from '../../support/programs.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const etcd = requires('etcd');
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { parseAutoCompaction, parseDuration } from '../../../cluster/config/flags/texts.js';
-import { type FlagFinding, flagHelp, type MemberConfig, readMemberConfig } from '../../../cluster/config/index.js';
-import { ClusterError } from '../../../cluster/errors.js';
+import { parseAutoCompaction, parseDuration } from '../../../cluster/config/flags/texts.ts';
+import { type FlagFinding, flagHelp, type MemberConfig, readMemberConfig } from '../../../cluster/config/index.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
 
 const findingsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly FlagFinding[] => {
   try {

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { type FlagFinding, flagHelp, readMemberConfig } from '../../../cluster/config/index.js';
-import { ClusterError } from '../../../cluster/errors.js';
+import { type FlagFinding, flagHelp, readMemberConfig } from '../../../cluster/config/index.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
 
 const findingsOf = (args: readonly string[], environment: Record<string, string> = {}): readonly FlagFinding[] => {
   try {

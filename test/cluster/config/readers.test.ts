@@ -1,10 +1,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { readMemberConfig } from '../../../cluster/config/index.js';
+import { readMemberConfig } from '../../../cluster/config/index.ts';
 
-const member = fileURLToPath(new URL('../../../../cluster/member/', import.meta.url));
-const serve = fileURLToPath(new URL('../../../../cluster/', import.meta.url));
+const member = fileURLToPath(new URL('../../../cluster/member/', import.meta.url));
+const serve = fileURLToPath(new URL('../../../cluster/', import.meta.url));
 
 const sources = [
   ...readdirSync(member, { recursive: true, encoding: 'utf8' })

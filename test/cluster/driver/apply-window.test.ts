@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
-import { ApplyWindow } from '../../../cluster/driver/apply-window.js';
-import { put } from '../store/operations.js';
-import { startReplicas } from './replicas.js';
-import { codeOf } from './rig.js';
+import { ApplyWindow } from '../../../cluster/driver/apply-window.ts';
+import { put } from '../store/operations.ts';
+import { startReplicas } from './replicas.ts';
+import { codeOf } from './rig.ts';
 
 /** Sends writes at once that take 10 ms each to apply, in simulated time. */
 async function sendBurst(t: ExecutionContext, count: number) {

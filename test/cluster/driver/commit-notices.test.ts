@@ -1,10 +1,10 @@
 import test from 'ava';
-import { CommitNotices } from '../../../cluster/driver/commit-notices.js';
-import { index, term } from '../../../cluster/numbers.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { SimulatedClock } from '../../simulation/clock.js';
-import { Schedule } from '../../simulation/schedule.js';
-import { peer, self } from './rig.js';
+import { CommitNotices } from '../../../cluster/driver/commit-notices.ts';
+import { index, term } from '../../../cluster/numbers.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { SimulatedClock } from '../../simulation/clock.ts';
+import { Schedule } from '../../simulation/schedule.ts';
+import { peer, self } from './rig.ts';
 
 const header = { from: self, to: peer, term: term(1) };
 

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { encodeCommand } from '../../../cluster/apply/command.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { put } from '../store/operations.js';
-import { buildRig, codeOf, defaults, heartbeat, leaderRig, lonelyRig, peer, self } from './rig.js';
+import { encodeCommand } from '../../../cluster/apply/command.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { index, memberId, noMember, term } from '../../../cluster/numbers.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { put } from '../store/operations.ts';
+import { buildRig, codeOf, defaults, heartbeat, leaderRig, lonelyRig, peer, self } from './rig.ts';
 
 const propose = ({ consensus }: { consensus: Awaited<ReturnType<typeof lonelyRig>>['consensus'] }, value = 'v') =>
   consensus.propose(put('k', value), undefined);

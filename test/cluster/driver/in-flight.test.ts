@@ -1,8 +1,8 @@
 import test from 'ava';
 
-import { InFlightProposals } from '../../../cluster/driver/in-flight.js';
-import type { Proposal } from '../../../cluster/driver/parts.js';
-import { term } from '../../../cluster/numbers.js';
+import { InFlightProposals } from '../../../cluster/driver/in-flight.ts';
+import type { Proposal } from '../../../cluster/driver/parts.ts';
+import { term } from '../../../cluster/numbers.ts';
 
 /** A proposal is known by its size. With powers of two, a sum shows which ones it includes. */
 function createProposals() {

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { Inbox } from '../../../cluster/driver/inbox.js';
-import { term } from '../../../cluster/numbers.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { heartbeat, peer, self } from './rig.js';
+import { Inbox } from '../../../cluster/driver/inbox.ts';
+import { term } from '../../../cluster/numbers.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { heartbeat, peer, self } from './rig.ts';
 
 const proposal = (n: number): Message => ({
   kind: 'propose',

@@ -1,18 +1,18 @@
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { dataDir } from '../../../cluster/member/data/folder.js';
-import { Replica } from '../../../cluster/member/replica.js';
-import { initialClusterId, initialMembers } from '../../../cluster/members/members.js';
-import { SimulatedClock } from '../../simulation/clock.js';
-import { SimulatedDisk } from '../../simulation/disk.js';
-import { SimulatedNetwork } from '../../simulation/network.js';
-import { Schedule } from '../../simulation/schedule.js';
-import { SlowDisk } from '../../simulation/slow-disk.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { seededRandom } from '../../support/seeded-random.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { dataDir } from '../../../cluster/member/data/folder.ts';
+import { Replica } from '../../../cluster/member/replica.ts';
+import { initialClusterId, initialMembers } from '../../../cluster/members/members.ts';
+import { SimulatedClock } from '../../simulation/clock.ts';
+import { SimulatedDisk } from '../../simulation/disk.ts';
+import { SimulatedNetwork } from '../../simulation/network.ts';
+import { Schedule } from '../../simulation/schedule.ts';
+import { SlowDisk } from '../../simulation/slow-disk.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
 
 export interface TimedReplica {
   readonly replica: Replica;

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { leaseId } from '../../../cluster/numbers.js';
-import { put } from '../store/operations.js';
-import { type Replicas, startReplicas, type TimedReplica } from './replicas.js';
-import { codeOf } from './rig.js';
+import { leaseId } from '../../../cluster/numbers.ts';
+import { put } from '../store/operations.ts';
+import { type Replicas, startReplicas, type TimedReplica } from './replicas.ts';
+import { codeOf } from './rig.ts';
 
 // All times are simulated.
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { put } from '../store/operations.js';
-import { type Replicas, startReplicas, type TimedReplica } from './replicas.js';
-import { codeOf } from './rig.js';
+import { put } from '../store/operations.ts';
+import { type Replicas, startReplicas, type TimedReplica } from './replicas.ts';
+import { codeOf } from './rig.ts';
 
 // All times are simulated.
 

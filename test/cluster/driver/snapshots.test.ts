@@ -1,24 +1,24 @@
 import { copyFile, cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { systemClock } from '../../../cluster/clock.js';
-import type { StateMachine } from '../../../cluster/driver/machine.js';
-import { SnapshotFiles } from '../../../cluster/driver/snapshots.js';
-import { LeaseDeadlines } from '../../../cluster/lease/index.js';
-import { Log } from '../../../cluster/log/log.js';
-import { type DataDir, dataDir } from '../../../cluster/member/data/folder.js';
-import { MemberState } from '../../../cluster/member/state.js';
-import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
-import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import { SimulatedDisk } from '../../simulation/disk.js';
-import { copyState } from '../../simulation/tables.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { seededRandom } from '../../support/seeded-random.js';
-import { testSeed } from '../../support/size.js';
-import { within } from '../../support/wait.js';
-import { commandEntry, initial } from '../apply/replica.js';
-import { get, put } from '../store/operations.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { systemClock } from '../../../cluster/clock.ts';
+import type { StateMachine } from '../../../cluster/driver/machine.ts';
+import { SnapshotFiles } from '../../../cluster/driver/snapshots.ts';
+import { LeaseDeadlines } from '../../../cluster/lease/index.ts';
+import { Log } from '../../../cluster/log/log.ts';
+import { type DataDir, dataDir } from '../../../cluster/member/data/folder.ts';
+import { MemberState } from '../../../cluster/member/state.ts';
+import { index, memberId, noMember, revision, term } from '../../../cluster/numbers.ts';
+import type { HardState, SnapshotMetadata } from '../../../cluster/raft/types.ts';
+import { SimulatedDisk } from '../../simulation/disk.ts';
+import { copyState } from '../../simulation/tables.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { testSeed } from '../../support/size.ts';
+import { within } from '../../support/wait.ts';
+import { commandEntry, initial } from '../apply/replica.ts';
+import { get, put } from '../store/operations.ts';
 
 // Installing a snapshot replaces the state, then the log. Wherever that is interrupted, the next start must find or
 // make both new, never one of them.

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { TurnScheduler } from '../../../cluster/driver/turns.js';
+import { TurnScheduler } from '../../../cluster/driver/turns.ts';
 
 /** A round of the event loop by hand: what is to come at once and what at its end. */
 class Rounds {

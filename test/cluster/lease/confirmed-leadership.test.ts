@@ -1,9 +1,9 @@
 import test from 'ava';
-import { systemClock } from '../../../cluster/clock.js';
-import type { ConsensusStatus } from '../../../cluster/consensus.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { ConfirmedLeadership } from '../../../cluster/lease/requests.js';
-import { clusterId, index, memberId, term } from '../../../cluster/numbers.js';
+import { systemClock } from '../../../cluster/clock.ts';
+import type { ConsensusStatus } from '../../../cluster/consensus.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { ConfirmedLeadership } from '../../../cluster/lease/requests.ts';
+import { clusterId, index, memberId, term } from '../../../cluster/numbers.ts';
 
 /** With a clock, a read index and a log that a test moves. */
 function leader() {

@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import { LeaseDeadlines } from '../../../cluster/lease/index.js';
-import { type LeaseId, leaseId } from '../../../cluster/numbers.js';
-import { fc } from '../../support/fast-check.js';
+import { LeaseDeadlines } from '../../../cluster/lease/index.ts';
+import { type LeaseId, leaseId } from '../../../cluster/numbers.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const lease = (id: number, seconds: number, remainingSeconds = 0) => ({
   id: leaseId(BigInt(id)),

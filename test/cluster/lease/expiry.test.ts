@@ -1,6 +1,6 @@
 import test from 'ava';
-import { term } from '../../../cluster/numbers.js';
-import { electLeader, id } from './leader.js';
+import { term } from '../../../cluster/numbers.ts';
+import { electLeader, id } from './leader.ts';
 
 const rows: Record<string, readonly [...Parameters<typeof electLeader>, proposals: readonly string[]]> = {
   'revokes the leases that have expired together': [

@@ -1,14 +1,14 @@
 // A lessor on a simulated clock, whose log only records and applies its proposals.
 
-import { ClusterError } from '../../../cluster/errors.js';
-import { LeaseDeadlines, Leases, Lessor } from '../../../cluster/lease/index.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { LeaseMetrics } from '../../../cluster/metrics.js';
-import { index, type LeaseId, leaseId, term } from '../../../cluster/numbers.js';
-import type { LeaseAction } from '../../../cluster/operations/action.js';
-import { SimulatedClock } from '../../simulation/clock.js';
-import { Schedule } from '../../simulation/schedule.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { LeaseDeadlines, Leases, Lessor } from '../../../cluster/lease/index.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { LeaseMetrics } from '../../../cluster/metrics.ts';
+import { index, type LeaseId, leaseId, term } from '../../../cluster/numbers.ts';
+import type { LeaseAction } from '../../../cluster/operations/action.ts';
+import { SimulatedClock } from '../../simulation/clock.ts';
+import { Schedule } from '../../simulation/schedule.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 export const id = (number: number): LeaseId => leaseId(BigInt(number));
 

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { systemClock } from '../../../cluster/clock.js';
-import { LeaseDeadlines, Leases, Lessor } from '../../../cluster/lease/index.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { index, type Term, term } from '../../../cluster/numbers.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { systemClock } from '../../../cluster/clock.ts';
+import { LeaseDeadlines, Leases, Lessor } from '../../../cluster/lease/index.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { index, type Term, term } from '../../../cluster/numbers.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 const rows: Record<string, readonly [meanwhile: readonly (Term | undefined)[], isReady: boolean]> = {
   'keeps leading': [[], true],

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { OutageDetector } from '../../../cluster/lease/outages.js';
-import { index } from '../../../cluster/numbers.js';
+import { OutageDetector } from '../../../cluster/lease/outages.ts';
+import { index } from '../../../cluster/numbers.ts';
 
 type Check = readonly [ms: number, committed: number, applied: number, outage: number | 'ongoing'];
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { ConsensusStatus } from '../../../cluster/consensus.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { ConfirmedLeadership, handleLeaseRequests, type LeaseRequest } from '../../../cluster/lease/requests.js';
-import { term } from '../../../cluster/numbers.js';
-import { electLeader, id } from './leader.js';
+import type { ConsensusStatus } from '../../../cluster/consensus.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { ConfirmedLeadership, handleLeaseRequests, type LeaseRequest } from '../../../cluster/lease/requests.ts';
+import { term } from '../../../cluster/numbers.ts';
+import { electLeader, id } from './leader.ts';
 
 const renew = (lease: number): LeaseRequest => ({ kind: 'renew', id: id(lease), caller: undefined });
 const remaining = (lease: number): LeaseRequest => ({ ...renew(lease), kind: 'remaining' });

@@ -3,16 +3,16 @@ import { connect as connectHttp2, createServer as createHttp2Server } from 'node
 import type { Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { parseAddress } from '../../../cluster/address.js';
-import { Listener } from '../../../cluster/listener/listener.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { etcdctlFor } from '../../support/etcdctl.js';
-import { fc } from '../../support/fast-check.js';
-import { frame, preface, rawConnection } from '../../support/raw-http2.js';
-import { requires } from '../../support/required-tools.js';
-import { startFront } from '../api/http/front.js';
-import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
+import { parseAddress } from '../../../cluster/address.ts';
+import { Listener } from '../../../cluster/listener/listener.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import { etcdctlFor } from '../../support/etcdctl.ts';
+import { fc } from '../../support/fast-check.ts';
+import { frame, preface, rawConnection } from '../../support/raw-http2.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startFront } from '../api/http/front.ts';
+import { folderOf, issue, makeAuthority } from '../tls/certificates.ts';
 
 // Clients in Go, as they open a connection: no settings of their own, and then a wait for the server's.
 

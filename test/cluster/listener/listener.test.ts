@@ -17,16 +17,16 @@ import {
   type sendUnaryData,
 } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { parseAddress, remoteHostPort } from '../../../cluster/address.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { Listener, type ListenerLimits } from '../../../cluster/listener/listener.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { recordingLogger } from '../../support/recording-logger.js';
-import { requires } from '../../support/required-tools.js';
-import { connectStubbornly, stubbornClients } from '../../support/stubborn-clients.js';
-import { until, within } from '../../support/wait.js';
-import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.js';
+import { parseAddress, remoteHostPort } from '../../../cluster/address.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { Listener, type ListenerLimits } from '../../../cluster/listener/listener.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
+import { recordingLogger } from '../../support/recording-logger.ts';
+import { requires } from '../../support/required-tools.ts';
+import { connectStubbornly, stubbornClients } from '../../support/stubborn-clients.ts';
+import { until, within } from '../../support/wait.ts';
+import { contentsOf, folderOf, issue, makeAuthority } from '../tls/certificates.ts';
 
 async function listenOn(
   t: ExecutionContext,

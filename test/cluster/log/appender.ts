@@ -1,7 +1,7 @@
 import { writeSync } from 'node:fs';
-import { Log } from '../../../cluster/log/log.js';
-import { nodeDisk } from '../../../cluster/log/node-disk.js';
-import { entryAt, smallSegments, stateAt } from './fixtures.js';
+import { Log } from '../../../cluster/log/log.ts';
+import { nodeDisk } from '../../../cluster/log/node-disk.ts';
+import { entryAt, smallSegments, stateAt } from './fixtures.ts';
 
 // A process to be killed: appends to the log in the folder given, several at a time, and says what was acknowledged.
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { Log, type LogOptions } from '../../../cluster/log/log.js';
-import { noMember } from '../../../cluster/numbers.js';
-import type { Entry, HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import { SimulatedDisk, type Tearing } from '../../simulation/disk.js';
-import { contents, entryAt, folder, identity, markAt, reopened, seeded, smallSegments, stateAt } from './fixtures.js';
+import { Log, type LogOptions } from '../../../cluster/log/log.ts';
+import { noMember } from '../../../cluster/numbers.ts';
+import type { Entry, HardState, SnapshotMetadata } from '../../../cluster/raft/types.ts';
+import { SimulatedDisk, type Tearing } from '../../simulation/disk.ts';
+import { contents, entryAt, folder, identity, markAt, reopened, seeded, smallSegments, stateAt } from './fixtures.ts';
 
 // Random work, crashes at random actions of the disk, also during recovery. After each the log must be as it was after
 // some step (an entry, a hard state, a mark, a reset) from the last acknowledged one on.

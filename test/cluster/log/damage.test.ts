@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import type { Log } from '../../../cluster/log/log.js';
-import { encodePreamble } from '../../../cluster/log/records.js';
-import type { Entry } from '../../../cluster/raft/types.js';
-import type { SimulatedDisk } from '../../simulation/disk.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import type { Log } from '../../../cluster/log/log.ts';
+import { encodePreamble } from '../../../cluster/log/records.ts';
+import type { Entry } from '../../../cluster/raft/types.ts';
+import type { SimulatedDisk } from '../../simulation/disk.ts';
 import {
   contents,
   entriesFrom,
@@ -17,7 +17,7 @@ import {
   seeded,
   smallSegments,
   stateAt,
-} from './fixtures.js';
+} from './fixtures.ts';
 
 const segmentPath = (sequence: number): string => join(folder, `${String(sequence).padStart(16, '0')}.segment`);
 const oneSegment = { ...smallSegments, segmentBytes: 1 << 16 };

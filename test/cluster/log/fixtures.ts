@@ -1,7 +1,7 @@
-import { Log, type LogOptions } from '../../../cluster/log/log.js';
-import { memberId, index as toIndex, term as toTerm } from '../../../cluster/numbers.js';
-import type { Entry, EntryKind, HardState, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import { SimulatedDisk } from '../../simulation/disk.js';
+import { Log, type LogOptions } from '../../../cluster/log/log.ts';
+import { memberId, index as toIndex, term as toTerm } from '../../../cluster/numbers.ts';
+import type { Entry, EntryKind, HardState, SnapshotMetadata } from '../../../cluster/raft/types.ts';
+import { SimulatedDisk } from '../../simulation/disk.ts';
 
 export const folder = '/data/log';
 export const identity = Uint8Array.of(1, 2, 3, 4);

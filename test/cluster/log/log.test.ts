@@ -1,7 +1,7 @@
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { Log } from '../../../cluster/log/log.js';
-import { index as toIndex, term as toTerm } from '../../../cluster/numbers.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { Log } from '../../../cluster/log/log.ts';
+import { index as toIndex, term as toTerm } from '../../../cluster/numbers.ts';
 import {
   contents,
   entriesFrom,
@@ -14,7 +14,7 @@ import {
   reopened,
   smallSegments,
   stateAt,
-} from './fixtures.js';
+} from './fixtures.ts';
 
 test('a new log is empty and has the given identity', async (t) => {
   const disk = newDisk();

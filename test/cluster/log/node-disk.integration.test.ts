@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { Log } from '../../../cluster/log/log.js';
-import { nodeDisk } from '../../../cluster/log/node-disk.js';
-import { index as toIndex } from '../../../cluster/numbers.js';
-import { withMounts } from '../../support/mounts.js';
-import { contents, entriesFrom, entryAt, identity, markAt, smallSegments, stateAt } from './fixtures.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { Log } from '../../../cluster/log/log.ts';
+import { nodeDisk } from '../../../cluster/log/node-disk.ts';
+import { index as toIndex } from '../../../cluster/numbers.ts';
+import { withMounts } from '../../support/mounts.ts';
+import { contents, entriesFrom, entryAt, identity, markAt, smallSegments, stateAt } from './fixtures.ts';
 
 async function newFolder(t: ExecutionContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-log-'));
@@ -73,7 +73,7 @@ test('a process that is killed while it appends loses no acknowledged entries', 
   const folder = await newFolder(t);
   await (await create(folder)).close();
   for (let round = 1; round <= 4; round += 1) {
-    const appender = fileURLToPath(new URL('appender.js', import.meta.url));
+    const appender = fileURLToPath(new URL('appender.ts', import.meta.url));
     const child = spawn(process.execPath, [appender, folder], { stdio: ['ignore', 'pipe', 'inherit'] });
     const exited = once(child, 'exit');
     let acknowledged = 0;

@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { Clock } from '../../../cluster/clock.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { AutoCompactor, type Retention } from '../../../cluster/maintenance/auto-compaction.js';
-import { type Revision, revision } from '../../../cluster/numbers.js';
+import type { Clock } from '../../../cluster/clock.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { AutoCompactor, type Retention } from '../../../cluster/maintenance/auto-compaction.ts';
+import { type Revision, revision } from '../../../cluster/numbers.ts';
 
 const minute = 60_000;
 

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { toEtcdBuckets } from '../../../cluster/maintenance/buckets.js';
-import { Members } from '../../../cluster/members/members.js';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { toEtcdBuckets } from '../../../cluster/maintenance/buckets.ts';
+import { Members } from '../../../cluster/members/members.ts';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 test("a snapshot has members in etcd's format, including removed ones", async (t) => {
   const table = memoryTables();

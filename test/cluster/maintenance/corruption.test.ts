@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import type { ClusterError } from '../../../cluster/errors.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { CorruptionChecker, HashKvResponder, Maintenance } from '../../../cluster/maintenance/index.js';
-import { index, type MemberId, memberId, noMember, revision, term } from '../../../cluster/numbers.js';
-import type { Put } from '../../../cluster/operations/kv.js';
-import { Backend, Kv } from '../../../cluster/store/index.js';
-import { freshFolder } from '../store/folder.js';
-import { put } from '../store/operations.js';
+import type { ClusterError } from '../../../cluster/errors.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { CorruptionChecker, HashKvResponder, Maintenance } from '../../../cluster/maintenance/index.ts';
+import { index, type MemberId, memberId, noMember, revision, term } from '../../../cluster/numbers.ts';
+import type { Put } from '../../../cluster/operations/kv.ts';
+import { Backend, Kv } from '../../../cluster/store/index.ts';
+import { freshFolder } from '../store/folder.ts';
+import { put } from '../store/operations.ts';
 
 // Three members with stores of their own, of which one finds out about the others.
 

@@ -1,12 +1,12 @@
-import type { EtcdClient } from '../../../cluster/client/client.js';
-import { type Revision, revision } from '../../../cluster/numbers.js';
-import { everything } from '../../../cluster/operations/kv.js';
-import { leaseMethods } from '../../../cluster/wire/services.js';
-import { startEtcd } from '../../support/etcd.js';
-import { etcdutl } from '../../support/etcdctl.js';
-import { requires } from '../../support/required-tools.js';
-import { startMember } from '../api/member.js';
-import { calls, history, saved } from './history.js';
+import type { EtcdClient } from '../../../cluster/client/client.ts';
+import { type Revision, revision } from '../../../cluster/numbers.ts';
+import { everything } from '../../../cluster/operations/kv.ts';
+import { leaseMethods } from '../../../cluster/wire/services.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { etcdutl } from '../../support/etcdctl.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startMember } from '../api/member.ts';
+import { calls, history, saved } from './history.ts';
 
 // conformance: Maintenance.HashKV{*} Maintenance.Snapshot
 

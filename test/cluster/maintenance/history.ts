@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { EtcdClient } from '../../../cluster/client/client.js';
-import { FailoverCaller } from '../../../cluster/client/cluster-calls.js';
-import { revision } from '../../../cluster/numbers.js';
-import { everything, keysWithPrefix } from '../../../cluster/operations/kv.js';
-import type { Method } from '../../../cluster/wire/method.js';
-import { authMethods, kvMethods, leaseMethods, maintenanceMethods } from '../../../cluster/wire/services.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { del, put } from '../store/operations.js';
+import type { EtcdClient } from '../../../cluster/client/client.ts';
+import { FailoverCaller } from '../../../cluster/client/cluster-calls.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { everything, keysWithPrefix } from '../../../cluster/operations/kv.ts';
+import type { Method } from '../../../cluster/wire/method.ts';
+import { authMethods, kvMethods, leaseMethods, maintenanceMethods } from '../../../cluster/wire/services.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { del, put } from '../store/operations.ts';
 
 export type Step = (client: EtcdClient) => Promise<unknown>;
 

@@ -3,13 +3,13 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { Maintenance } from '../../../cluster/maintenance/index.js';
-import { index, revision, term } from '../../../cluster/numbers.js';
-import { Kv } from '../../../cluster/store/index.js';
-import { onLinux } from '../../support/required-tools.js';
-import { startMember } from '../api/member.js';
-import { freshFolder, openBackend } from '../store/folder.js';
-import { put } from '../store/operations.js';
+import { Maintenance } from '../../../cluster/maintenance/index.ts';
+import { index, revision, term } from '../../../cluster/numbers.ts';
+import { Kv } from '../../../cluster/store/index.ts';
+import { onLinux } from '../../support/required-tools.ts';
+import { startMember } from '../api/member.ts';
+import { freshFolder, openBackend } from '../store/folder.ts';
+import { put } from '../store/operations.ts';
 
 // What a snapshot and a hash cost a member that goes on serving: turns of its event loop, files.
 

@@ -1,23 +1,23 @@
 import { appendFile, chown, copyFile, mkdir, readdir, readFile, stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { readMemberConfig } from '../../../cluster/config/index.js';
-import type { ClusterError } from '../../../cluster/errors.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { SnapshotReader } from '../../../cluster/maintenance/index.js';
-import { Member } from '../../../cluster/member/member.js';
-import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/member/restore/restore.js';
-import { revision } from '../../../cluster/numbers.js';
-import { everything } from '../../../cluster/operations/kv.js';
-import { snapshotStatus } from '../../../cluster/snapshots.js';
-import { etcdMinorVersion, startEtcd } from '../../support/etcd.js';
-import { etcdctlFor, etcdutl } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { requires } from '../../support/required-tools.js';
-import { startMember } from '../api/member.js';
-import { access, answersOf, history, saved, signedIn } from './history.js';
+import { connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { readMemberConfig } from '../../../cluster/config/index.ts';
+import type { ClusterError } from '../../../cluster/errors.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { SnapshotReader } from '../../../cluster/maintenance/index.ts';
+import { Member } from '../../../cluster/member/member.ts';
+import { restoreSnapshot, type SnapshotRestoreOptions } from '../../../cluster/member/restore/restore.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { everything } from '../../../cluster/operations/kv.ts';
+import { snapshotStatus } from '../../../cluster/snapshots.ts';
+import { etcdMinorVersion, startEtcd } from '../../support/etcd.ts';
+import { etcdctlFor, etcdutl } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startMember } from '../api/member.ts';
+import { access, answersOf, history, saved, signedIn } from './history.ts';
 
 // What a snapshot holds, of ours or of a real etcd, is what a cluster of ours begins with.
 

@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import test from 'ava';
-import { readMemberConfig } from '../../../cluster/config/index.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { Member } from '../../../cluster/member/member.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
+import { readMemberConfig } from '../../../cluster/config/index.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { Member } from '../../../cluster/member/member.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
 
 test('clients are served once the log line is written that scripts wait for', async (t) => {
   const [port, peerPort] = [await freePort(), await freePort()];

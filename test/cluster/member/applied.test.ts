@@ -1,14 +1,14 @@
 import test from 'ava';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { systemClock } from '../../../cluster/clock.js';
-import { LeaseDeadlines } from '../../../cluster/lease/index.js';
-import { MemberState } from '../../../cluster/member/state.js';
-import { Metrics } from '../../../cluster/metrics.js';
-import { leaseId, revision } from '../../../cluster/numbers.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { put } from '../apply/kv-words.js';
-import { commandEntry, entry } from '../apply/replica.js';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { systemClock } from '../../../cluster/clock.ts';
+import { LeaseDeadlines } from '../../../cluster/lease/index.ts';
+import { MemberState } from '../../../cluster/member/state.ts';
+import { Metrics } from '../../../cluster/metrics.ts';
+import { leaseId, revision } from '../../../cluster/numbers.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { put } from '../apply/kv-words.ts';
+import { commandEntry, entry } from '../apply/replica.ts';
 
 const actions: readonly Action[] = [
   put('a'),

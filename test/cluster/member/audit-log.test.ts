@@ -4,13 +4,13 @@ import { createReadStream, existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import type { AuditRecord } from '../../../cluster/api/audit.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { type LogFields, silentLogger } from '../../../cluster/logger.js';
-import { AuditLog } from '../../../cluster/member/logs/audit-log.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { onLinux } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
+import type { AuditRecord } from '../../../cluster/api/audit.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { type LogFields, silentLogger } from '../../../cluster/logger.ts';
+import { AuditLog } from '../../../cluster/member/logs/audit-log.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { onLinux } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
 
 const rotation = { maxBytes: 0, maxFiles: 0, maxDays: 0, localTime: false, compress: false };
 const record: AuditRecord = {
@@ -104,7 +104,7 @@ const writer = `
 
 test('a killed member leaves complete lines', async (t) => {
   const path = join(temporaryFolder(t), 'audit.log');
-  const module = new URL('../../../cluster/member/logs/audit-log.js', import.meta.url).href;
+  const module = new URL('../../../cluster/member/logs/audit-log.ts', import.meta.url).href;
   for (const _ of [1, 2]) {
     const child = spawn(process.execPath, ['--input-type=module', '-e', writer, module, path], { stdio: 'inherit' });
     const before = existsSync(path) ? (await stat(path)).size : 0;

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { systemClock } from '../../../cluster/clock.js';
-import { Compactor } from '../../../cluster/member/compactor.js';
-import { until } from '../../support/wait.js';
+import { systemClock } from '../../../cluster/clock.ts';
+import { Compactor } from '../../../cluster/member/compactor.ts';
+import { until } from '../../support/wait.ts';
 
 const { signal } = new AbortController();
 

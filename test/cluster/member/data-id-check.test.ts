@@ -1,13 +1,13 @@
 import test from 'ava';
-import type { Clock } from '../../../cluster/clock.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { DataIdStore } from '../../../cluster/member/data/ids.js';
-import { DataIdCheck } from '../../../cluster/member/data-id-check.js';
-import { initialMembers, Members } from '../../../cluster/members/members.js';
-import { index, type MemberId } from '../../../cluster/numbers.js';
-import type { RpcHandler } from '../../../cluster/peers/network.js';
-import { SimulatedDisk } from '../../simulation/disk.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import type { Clock } from '../../../cluster/clock.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { DataIdStore } from '../../../cluster/member/data/ids.ts';
+import { DataIdCheck } from '../../../cluster/member/data-id-check.ts';
+import { initialMembers, Members } from '../../../cluster/members/members.ts';
+import { index, type MemberId } from '../../../cluster/numbers.ts';
+import type { RpcHandler } from '../../../cluster/peers/network.ts';
+import { SimulatedDisk } from '../../simulation/disk.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 const founders = initialMembers(
   ['m1', 'm2', 'm3'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] })),

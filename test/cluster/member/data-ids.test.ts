@@ -1,11 +1,11 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { nodeDisk } from '../../../cluster/log/node-disk.js';
-import { DataIdStore } from '../../../cluster/member/data/ids.js';
-import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { nodeDisk } from '../../../cluster/log/node-disk.ts';
+import { DataIdStore } from '../../../cluster/member/data/ids.ts';
+import { withReplaceHint } from '../../../cluster/member/replace-hint.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 const config = { name: 'm2', initialCluster: ['m1', 'm2', 'm3'].map((name) => ({ name, urls: [] })) };
 

@@ -3,8 +3,8 @@ import { Agent, type IncomingMessage, request as requestHttp1 } from 'node:http'
 import { connect, constants } from 'node:http2';
 import { buffer, json, text } from 'node:stream/consumers';
 import test, { type ExecutionContext } from 'ava';
-import { keysWithPrefix } from '../../../cluster/operations/kv.js';
-import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.js';
+import { keysWithPrefix } from '../../../cluster/operations/kv.ts';
+import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.ts';
 import {
   electionMethods,
   kvMethods,
@@ -12,14 +12,14 @@ import {
   lockMethods,
   maintenanceMethods,
   watchMethods,
-} from '../../../cluster/wire/services.js';
-import { bytes } from '../../support/bytes.js';
-import { frame, preface, rawConnection } from '../../support/raw-http2.js';
-import { connectStubbornly, largeValue, stubbornClients } from '../../support/stubborn-clients.js';
-import { until, within } from '../../support/wait.js';
-import { ended, GrpcJs, verdict } from '../api/grpc-js.js';
-import { ask, framed, statusText } from '../api/raw-calls.js';
-import { type LocalMember, startMembers } from './members.js';
+} from '../../../cluster/wire/services.ts';
+import { bytes } from '../../support/bytes.ts';
+import { frame, preface, rawConnection } from '../../support/raw-http2.ts';
+import { connectStubbornly, largeValue, stubbornClients } from '../../support/stubborn-clients.ts';
+import { until, within } from '../../support/wait.ts';
+import { ended, GrpcJs, verdict } from '../api/grpc-js.ts';
+import { ask, framed, statusText } from '../api/raw-calls.ts';
+import { type LocalMember, startMembers } from './members.ts';
 
 const stopped = 'UNAVAILABLE etcdserver: server stopped';
 const renewElsewhere = 'UNAVAILABLE this member is stopping';

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { request as requestHttp1 } from 'node:http';
 import { connect, constants, type OutgoingHttpHeaders } from 'node:http2';
 import test, { type ExecutionContext } from 'ava';
-import { authMethods, electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../cluster/wire/services.js';
-import { bytes } from '../../support/bytes.js';
-import { until } from '../../support/wait.js';
-import { GrpcJs, verdict } from '../api/grpc-js.js';
-import { framed } from '../api/raw-calls.js';
-import { type LocalMember, startMembers } from './members.js';
+import { authMethods, electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../cluster/wire/services.ts';
+import { bytes } from '../../support/bytes.ts';
+import { until } from '../../support/wait.ts';
+import { GrpcJs, verdict } from '../api/grpc-js.ts';
+import { framed } from '../api/raw-calls.ts';
+import { type LocalMember, startMembers } from './members.ts';
 
 async function metric({ url }: LocalMember, name: string): Promise<number> {
   const response = await fetch(`${url}/metrics`, { headers: { connection: 'close' } });

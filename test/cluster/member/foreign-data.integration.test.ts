@@ -2,13 +2,13 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { execute } from '../../support/programs.js';
-import { main, quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
+import { etcdctlFor } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { execute } from '../../support/programs.ts';
+import { main, quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
 
 interface Place {
   /** What both programs are started with. */

@@ -1,10 +1,10 @@
 import test, { type ExecutionContext } from 'ava';
-import { leaseId, revision } from '../../../cluster/numbers.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import type { WatchOptions } from '../../../cluster/watch/index.js';
-import { type Replicas, startReplicas } from '../driver/replicas.js';
-import { leaderRig } from '../driver/rig.js';
-import { del, put, txn } from '../store/operations.js';
+import { leaseId, revision } from '../../../cluster/numbers.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import type { WatchOptions } from '../../../cluster/watch/index.ts';
+import { type Replicas, startReplicas } from '../driver/replicas.ts';
+import { leaderRig } from '../driver/rig.ts';
+import { del, put, txn } from '../store/operations.ts';
 
 // Each job that writes create work for, under more writes per round than its own steps can handle. Times are simulated.
 

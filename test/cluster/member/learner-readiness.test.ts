@@ -1,7 +1,7 @@
 import test from 'ava';
-import { learnerReadiness } from '../../../cluster/member/peer-pages.js';
-import { index, memberId } from '../../../cluster/numbers.js';
-import type { FollowerProgress } from '../../../cluster/raft/types.js';
+import { learnerReadiness } from '../../../cluster/member/peer-pages.ts';
+import { index, memberId } from '../../../cluster/numbers.ts';
+import type { FollowerProgress } from '../../../cluster/raft/types.ts';
 
 const [self, learner, stranger] = [memberId(1n), memberId(2n), memberId(3n)];
 

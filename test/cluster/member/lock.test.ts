@@ -1,9 +1,9 @@
 import { mkdir, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { FolderLock } from '../../../cluster/member/data/lock.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { onLinux } from '../../support/required-tools.js';
+import { FolderLock } from '../../../cluster/member/data/lock.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { onLinux } from '../../support/required-tools.ts';
 
 onLinux.test('a folder is locked until the lock is released', async (t) => {
   const folder = temporaryFolder(t);

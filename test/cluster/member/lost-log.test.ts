@@ -1,11 +1,11 @@
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { nodeDisk } from '../../../cluster/log/node-disk.js';
-import { dataDir } from '../../../cluster/member/data/folder.js';
-import { openLog } from '../../../cluster/member/log-opening.js';
-import { withReplaceHint } from '../../../cluster/member/replace-hint.js';
-import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { nodeDisk } from '../../../cluster/log/node-disk.ts';
+import { dataDir } from '../../../cluster/member/data/folder.ts';
+import { openLog } from '../../../cluster/member/log-opening.ts';
+import { withReplaceHint } from '../../../cluster/member/replace-hint.ts';
+import { clusterId, memberId } from '../../../cluster/numbers.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 test('a member whose log is gone names the command that replaces it, or a snapshot if it is alone', async (t) => {
   const dir = dataDir(temporaryFolder(t));

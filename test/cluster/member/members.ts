@@ -1,10 +1,10 @@
 import type { ExecutionContext } from 'ava';
-import { connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { readMemberConfig } from '../../../cluster/config/index.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { Member } from '../../../cluster/member/member.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
+import { connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { readMemberConfig } from '../../../cluster/config/index.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { Member } from '../../../cluster/member/member.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
 
 /** A complete member in this process, on real ports without TLS. It keeps its data when it is started again. */
 export interface LocalMember {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { fileDescriptorBudget } from '../../../cluster/member/client-ports.js';
+import { fileDescriptorBudget } from '../../../cluster/member/client-ports.ts';
 
 test('the connection limit leaves enough open files for the member, and a low limit causes a warning', (t) => {
   t.deepEqual(fileDescriptorBudget(20_000), { maxConnections: 19_744 });

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { type PeerHttpState, peerHandler } from '../../../cluster/member/peer-pages.js';
-import { clusterId, memberId } from '../../../cluster/numbers.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { post } from '../api/http/front.js';
+import { type PeerHttpState, peerHandler } from '../../../cluster/member/peer-pages.ts';
+import { clusterId, memberId } from '../../../cluster/numbers.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { post } from '../api/http/front.ts';
 
 const started: PeerHttpState = {
   clusterId: clusterId(0xabcn),

@@ -1,13 +1,13 @@
 import test from 'ava';
-import { KnownMembers } from '../../../cluster/member/known-members.js';
-import { RemovalDetector } from '../../../cluster/member/removal.js';
-import { initialMembers, Members } from '../../../cluster/members/members.js';
-import { type Index, index, type MemberId } from '../../../cluster/numbers.js';
-import type { Member } from '../../../cluster/operations/action.js';
-import type { PeerNetwork } from '../../../cluster/peers/network.js';
-import { SimulatedClock } from '../../simulation/clock.js';
-import { Schedule } from '../../simulation/schedule.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { KnownMembers } from '../../../cluster/member/known-members.ts';
+import { RemovalDetector } from '../../../cluster/member/removal.ts';
+import { initialMembers, Members } from '../../../cluster/members/members.ts';
+import { type Index, index, type MemberId } from '../../../cluster/numbers.ts';
+import type { Member } from '../../../cluster/operations/action.ts';
+import type { PeerNetwork } from '../../../cluster/peers/network.ts';
+import { SimulatedClock } from '../../simulation/clock.ts';
+import { Schedule } from '../../simulation/schedule.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 /** A network that only notes who is a peer, and who is told that it was removed. */
 function notingNetwork() {

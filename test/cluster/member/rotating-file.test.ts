@@ -4,8 +4,8 @@ import { readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
-import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { type FileRotationOptions, RotatingFile } from '../../../cluster/member/logs/rotating-file.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 const rotation: FileRotationOptions = { maxBytes: 20, maxFiles: 2, maxDays: 0, localTime: false, compress: false };
 const line = (text: string): Buffer => Buffer.from(`${text}\n`);

@@ -1,12 +1,12 @@
 import test from 'ava';
-import { encodeCommand } from '../../../cluster/apply/command.js';
-import { type LogFields, silentLogger } from '../../../cluster/logger.js';
-import { createSlowApplyLogger } from '../../../cluster/member/logs/slow-applies.js';
-import { Metrics } from '../../../cluster/metrics.js';
-import { index, leaseId, memberId, term } from '../../../cluster/numbers.js';
-import type { Action } from '../../../cluster/operations/action.js';
-import { describeAction } from '../../../cluster/operations/describe.js';
-import type { Put } from '../../../cluster/operations/kv.js';
+import { encodeCommand } from '../../../cluster/apply/command.ts';
+import { type LogFields, silentLogger } from '../../../cluster/logger.ts';
+import { createSlowApplyLogger } from '../../../cluster/member/logs/slow-applies.ts';
+import { Metrics } from '../../../cluster/metrics.ts';
+import { index, leaseId, memberId, term } from '../../../cluster/numbers.ts';
+import type { Action } from '../../../cluster/operations/action.ts';
+import { describeAction } from '../../../cluster/operations/describe.ts';
+import type { Put } from '../../../cluster/operations/kv.ts';
 
 const put: Put = {
   kind: 'put' as const,

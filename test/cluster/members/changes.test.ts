@@ -1,9 +1,9 @@
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { addedMemberId, initialMembers, Members } from '../../../cluster/members/members.js';
-import { index, type MemberId, memberId } from '../../../cluster/numbers.js';
-import type { MemberChange } from '../../../cluster/operations/action.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { addedMemberId, initialMembers, Members } from '../../../cluster/members/members.ts';
+import { index, type MemberId, memberId } from '../../../cluster/numbers.ts';
+import type { MemberChange } from '../../../cluster/operations/action.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 const servers = ['m1', 'm2', 'm3'].map((name) => ({ name, peerUrls: [`https://${name}:2380`] }));
 

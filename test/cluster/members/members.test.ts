@@ -1,7 +1,7 @@
 import test from 'ava';
-import { initialClusterId, initialMemberId, initialMembers, Members } from '../../../cluster/members/members.js';
-import { formatHexId, memberId } from '../../../cluster/numbers.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { initialClusterId, initialMemberId, initialMembers, Members } from '../../../cluster/members/members.ts';
+import { formatHexId, memberId } from '../../../cluster/numbers.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 const servers = [
   { name: 'm1', peerUrls: ['https://10.0.0.1:2380'] },

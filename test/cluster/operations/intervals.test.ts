@@ -6,9 +6,9 @@ import {
   intervalOf,
   subtractIntervals,
   union,
-} from '../../../cluster/operations/intervals.js';
-import { fc } from '../../support/fast-check.js';
-import { keys } from '../auth/operations.js';
+} from '../../../cluster/operations/intervals.ts';
+import { fc } from '../../support/fast-check.ts';
+import { keys } from '../auth/operations.ts';
 
 type Words = readonly [key: string, end?: string];
 

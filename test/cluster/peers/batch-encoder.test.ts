@@ -1,10 +1,10 @@
 import test from 'ava';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import { BatchEncoder } from '../../../cluster/peers/batch-encoder.js';
-import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { encodeWithSharedWriter } from '../../../cluster/wire/shared-writer.js';
-import { entryAt } from '../log/fixtures.js';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import { BatchEncoder } from '../../../cluster/peers/batch-encoder.ts';
+import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { encodeWithSharedWriter } from '../../../cluster/wire/shared-writer.ts';
+import { entryAt } from '../log/fixtures.ts';
 
 const append = {
   kind: 'append',

@@ -3,10 +3,10 @@ import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { until } from '../../support/wait.js';
-import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.js';
-import { contexts, heartbeat, introduce, openMember } from './peers.js';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
+import { until } from '../../support/wait.ts';
+import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.ts';
+import { contexts, heartbeat, introduce, openMember } from './peers.ts';
 
 interface Intermediate {
   readonly file: string;

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.js';
-import type { Message } from '../../../cluster/raft/types.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import { decodeBatch, encodeBatch } from '../../../cluster/peers/codec.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
-import { fc } from '../../support/fast-check.js';
+import { fc } from '../../support/fast-check.ts';
 
 const from = memberId(0xfedc_ba98_7654_3210n);
 const to = memberId(2n);

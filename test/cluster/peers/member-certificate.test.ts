@@ -1,17 +1,17 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { clusterId, memberId } from '../../../cluster/numbers.js';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { clusterId, memberId } from '../../../cluster/numbers.ts';
 import {
   authenticatePeer,
   certificateMatchesPeer,
   helloHeaders,
   type PeerIdentity,
-} from '../../../cluster/peers/handshake.js';
-import type { Peer } from '../../../cluster/peers/network.js';
-import type { AllowedNames } from '../../../cluster/tls/certificate-rules.js';
-import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
+} from '../../../cluster/peers/handshake.ts';
+import type { Peer } from '../../../cluster/peers/network.ts';
+import type { AllowedNames } from '../../../cluster/tls/certificate-rules.ts';
+import { folderOf, issue, makeAuthority } from '../tls/certificates.ts';
 
 const peer = (id: bigint, name: string, ...hosts: readonly string[]): Peer => ({
   id: memberId(id),

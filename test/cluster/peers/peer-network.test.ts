@@ -1,11 +1,11 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { until } from '../../support/wait.js';
-import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
-import { certified, contexts, heartbeat, introduce, type Member, openMember } from './peers.js';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { until } from '../../support/wait.ts';
+import { folderOf, issue, makeAuthority } from '../tls/certificates.ts';
+import { certified, contexts, heartbeat, introduce, type Member, openMember } from './peers.ts';
 
 async function openPair(t: ExecutionContext): Promise<readonly [Member, Member]> {
   const { files } = certified(t, 2);

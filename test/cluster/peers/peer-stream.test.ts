@@ -1,8 +1,8 @@
 import { connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { defaultLimits } from '../../../cluster/peers/limits.js';
-import { type ConnectionSide, PeerStream } from '../../../cluster/peers/peer-stream.js';
-import { freePort } from '../../support/ports.js';
+import { defaultLimits } from '../../../cluster/peers/limits.ts';
+import { type ConnectionSide, PeerStream } from '../../../cluster/peers/peer-stream.ts';
+import { freePort } from '../../support/ports.ts';
 
 const limits = { ...defaultLimits, pingMs: 100, maxPingsMissed: 5 };
 /** How long somebody may be silent under them, generously. */

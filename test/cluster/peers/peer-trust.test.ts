@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.js';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { until } from '../../support/wait.js';
-import { folderOf, issue, makeAuthority } from '../tls/certificates.js';
-import { Revocations } from '../tls/revocations.js';
-import { contexts, heartbeat, introduce, type Member, openMember } from './peers.js';
+import { mayBeMemberCertificate } from '../../../cluster/tls/certificate-id.ts';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
+import { until } from '../../support/wait.ts';
+import { folderOf, issue, makeAuthority } from '../tls/certificates.ts';
+import { Revocations } from '../tls/revocations.ts';
+import { contexts, heartbeat, introduce, type Member, openMember } from './peers.ts';
 
 function certified(t: ExecutionContext) {
   const folder = folderOf(t);

@@ -1,18 +1,18 @@
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { parseAddress } from '../../../cluster/address.js';
-import { clusterId, index, type MemberId, memberId, term } from '../../../cluster/numbers.js';
-import type { PeerIdentity } from '../../../cluster/peers/handshake.js';
-import type { PeerLimits } from '../../../cluster/peers/limits.js';
-import type { Peer } from '../../../cluster/peers/network.js';
-import { TcpPeerNetwork } from '../../../cluster/peers/peer-network.js';
-import type { Message, SnapshotMetadata } from '../../../cluster/raft/types.js';
-import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { freePort } from '../../support/ports.js';
-import { recordingLogger } from '../../support/recording-logger.js';
-import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.js';
+import { parseAddress } from '../../../cluster/address.ts';
+import { clusterId, index, type MemberId, memberId, term } from '../../../cluster/numbers.ts';
+import type { PeerIdentity } from '../../../cluster/peers/handshake.ts';
+import type { PeerLimits } from '../../../cluster/peers/limits.ts';
+import type { Peer } from '../../../cluster/peers/network.ts';
+import { TcpPeerNetwork } from '../../../cluster/peers/peer-network.ts';
+import type { Message, SnapshotMetadata } from '../../../cluster/raft/types.ts';
+import type { CertificateRules } from '../../../cluster/tls/certificate-rules.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
+import { freePort } from '../../support/ports.ts';
+import { recordingLogger } from '../../support/recording-logger.ts';
+import { type Authority, folderOf, issue, makeAuthority } from '../tls/certificates.ts';
 
 export const cluster = clusterId(0xc1n);
 

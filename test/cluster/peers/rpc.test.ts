@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { until } from '../../support/wait.js';
-import { certified, introduce, type Member, openMember } from './peers.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { until } from '../../support/wait.ts';
+import { certified, introduce, type Member, openMember } from './peers.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const asked = async (from: Member, to: Member, request: string, topic = 'weather'): Promise<string> =>

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import { SendQueue } from '../../../cluster/peers/limits.js';
-import type { Message } from '../../../cluster/raft/types.js';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import { SendQueue } from '../../../cluster/peers/limits.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
 
 const envelope = { from: memberId(1n), to: memberId(2n), term: term(1) };
 

@@ -3,22 +3,22 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, truncateSync, writeFi
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { FileSource } from '../../../cluster/byte-source.js';
-import { SnapshotSender } from '../../../cluster/driver/snapshot-sending.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { silentLogger } from '../../../cluster/logger.js';
-import { snapshotMetadataToProto } from '../../../cluster/peers/codec.js';
-import { dial } from '../../../cluster/peers/dial.js';
-import { defaultLimits } from '../../../cluster/peers/limits.js';
-import { decodeRpcResponse } from '../../../cluster/peers/rpc.js';
-import { snapshotPath } from '../../../cluster/peers/snapshots.js';
-import type { SnapshotMetadata } from '../../../cluster/raft/types.js';
+import { FileSource } from '../../../cluster/byte-source.ts';
+import { SnapshotSender } from '../../../cluster/driver/snapshot-sending.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { snapshotMetadataToProto } from '../../../cluster/peers/codec.ts';
+import { dial } from '../../../cluster/peers/dial.ts';
+import { defaultLimits } from '../../../cluster/peers/limits.ts';
+import { decodeRpcResponse } from '../../../cluster/peers/rpc.ts';
+import { snapshotPath } from '../../../cluster/peers/snapshots.ts';
+import type { SnapshotMetadata } from '../../../cluster/raft/types.ts';
 import { quorate } from '../../../cluster/wire/generated/messages.js';
-import { SimulatedClock } from '../../simulation/clock.js';
-import { Schedule } from '../../simulation/schedule.js';
-import { until } from '../../support/wait.js';
-import { folderOf } from '../tls/certificates.js';
-import { certified, contexts, heartbeat, introduce, type Member, mark, openMember } from './peers.js';
+import { SimulatedClock } from '../../simulation/clock.ts';
+import { Schedule } from '../../simulation/schedule.ts';
+import { until } from '../../support/wait.ts';
+import { folderOf } from '../tls/certificates.ts';
+import { certified, contexts, heartbeat, introduce, type Member, mark, openMember } from './peers.ts';
 
 const megabyte = 1024 ** 2;
 

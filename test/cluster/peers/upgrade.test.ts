@@ -1,14 +1,14 @@
 import { createServer, type OutgoingHttpHeaders, request as requestHttp } from 'node:http';
 import type { Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { memberId } from '../../../cluster/numbers.js';
-import { encodeBatch } from '../../../cluster/peers/codec.js';
-import { helloHeaders } from '../../../cluster/peers/handshake.js';
-import { messagesPath } from '../../../cluster/peers/peer-link.js';
-import { snapshotPath } from '../../../cluster/peers/snapshots.js';
-import { freePort } from '../../support/ports.js';
-import { until } from '../../support/wait.js';
-import { heartbeat, type Member, openMember } from './peers.js';
+import { memberId } from '../../../cluster/numbers.ts';
+import { encodeBatch } from '../../../cluster/peers/codec.ts';
+import { helloHeaders } from '../../../cluster/peers/handshake.ts';
+import { messagesPath } from '../../../cluster/peers/peer-link.ts';
+import { snapshotPath } from '../../../cluster/peers/snapshots.ts';
+import { freePort } from '../../support/ports.ts';
+import { until } from '../../support/wait.ts';
+import { heartbeat, type Member, openMember } from './peers.ts';
 
 // A stream as somebody else might begin it, with node:http, byte by byte.
 

@@ -1,5 +1,5 @@
-import { memberId } from '../../../cluster/numbers.js';
-import type { Entry, Membership } from '../../../cluster/raft/types.js';
+import { memberId } from '../../../cluster/numbers.ts';
+import type { Entry, Membership } from '../../../cluster/raft/types.ts';
 
 /**
  * What an entry of kind `membership` makes of the membership, in the tests' language: `+4` adds voter 4, `~4` a

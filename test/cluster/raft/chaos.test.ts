@@ -1,6 +1,6 @@
 import test from 'ava';
-import { sized, testSeed } from '../../support/size.js';
-import { Chaos } from './chaos.js';
+import { sized, testSeed } from '../../support/size.ts';
+import { Chaos } from './chaos.ts';
 
 const seeds = Array.from({ length: sized(20, 200) }, (_, at) => testSeed + at);
 const steps = 8000;

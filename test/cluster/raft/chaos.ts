@@ -1,9 +1,9 @@
-import { index, memberId } from '../../../cluster/numbers.js';
-import { seededRandom } from '../../support/seeded-random.js';
-import { bytes } from './bytes.js';
-import { RaftChecker } from './raft-checker.js';
-import { type Packet, SimulatedCluster } from './simulated-cluster.js';
-import type { SimulatedMember } from './simulated-member.js';
+import { index, memberId } from '../../../cluster/numbers.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { bytes } from './bytes.ts';
+import { RaftChecker } from './raft-checker.ts';
+import { type Packet, SimulatedCluster } from './simulated-cluster.ts';
+import type { SimulatedMember } from './simulated-member.ts';
 
 type Act = readonly [weight: number, act: () => void];
 

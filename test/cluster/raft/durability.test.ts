@@ -1,7 +1,7 @@
 import test from 'ava';
-import { index, term } from '../../../cluster/numbers.js';
-import { DurableIndexTracker } from '../../../cluster/raft/raft-log.js';
-import { fc } from '../../support/fast-check.js';
+import { index, term } from '../../../cluster/numbers.ts';
+import { DurableIndexTracker } from '../../../cluster/raft/raft-log.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const reached = (durability: DurableIndexTracker) => Number(durability.index);
 

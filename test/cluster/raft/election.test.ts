@@ -1,6 +1,6 @@
 import test from 'ava';
-import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
-import { SimulatedCluster } from './simulated-cluster.js';
+import { index, memberId, noMember, term } from '../../../cluster/numbers.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 const one = memberId(1n);
 const [two, three] = [memberId(2n), memberId(3n)];

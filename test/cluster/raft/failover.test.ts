@@ -1,8 +1,8 @@
 import test from 'ava';
-import { memberId } from '../../../cluster/numbers.js';
-import { fc } from '../../support/fast-check.js';
-import { seededRandom } from '../../support/seeded-random.js';
-import { SimulatedCluster } from './simulated-cluster.js';
+import { memberId } from '../../../cluster/numbers.ts';
+import { fc } from '../../support/fast-check.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 const first = memberId(1n);
 

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { index, memberId, noMember, term } from '../../../cluster/numbers.js';
-import { Raft } from '../../../cluster/raft/raft.js';
-import type { Membership } from '../../../cluster/raft/types.js';
-import { bytes } from './bytes.js';
-import { MemoryLog } from './memory-log.js';
-import { SimulatedCluster } from './simulated-cluster.js';
+import { index, memberId, noMember, term } from '../../../cluster/numbers.ts';
+import { Raft } from '../../../cluster/raft/raft.ts';
+import type { Membership } from '../../../cluster/raft/types.ts';
+import { bytes } from './bytes.ts';
+import { MemoryLog } from './memory-log.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 const ids = (...numbers: number[]) => numbers.map((id) => memberId(BigInt(id)));
 const joint: Membership = { voters: ids(1, 2, 3), outgoing: ids(1, 4, 5), learners: [] };

@@ -1,6 +1,6 @@
 import { strict as assert } from 'node:assert';
-import { type Index, index, type Term, term } from '../../../cluster/numbers.js';
-import type { Entry, LogView, Membership, SnapshotMetadata } from '../../../cluster/raft/types.js';
+import { type Index, index, type Term, term } from '../../../cluster/numbers.ts';
+import type { Entry, LogView, Membership, SnapshotMetadata } from '../../../cluster/raft/types.ts';
 
 /** A log in memory: what a test's raft sees, and as a copy of it what its disk holds. */
 export class MemoryLog implements LogView {

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { Progress } from '../../../cluster/raft/progress.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Progress } from '../../../cluster/raft/progress.ts';
 
 const at = (progress: Progress) => [progress.state, Number(progress.match), Number(progress.next)];
 

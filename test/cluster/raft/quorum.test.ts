@@ -1,7 +1,7 @@
 import test from 'ava';
-import { memberId } from '../../../cluster/numbers.js';
-import { Quorum } from '../../../cluster/raft/quorum.js';
-import { fc } from '../../support/fast-check.js';
+import { memberId } from '../../../cluster/numbers.ts';
+import { Quorum } from '../../../cluster/raft/quorum.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const ids = (...numbers: number[]) => numbers.map((id) => memberId(BigInt(id)));
 const quorum = (voters: number[], outgoing: number[] = []) =>

@@ -1,7 +1,7 @@
 import { strict as assert } from 'node:assert';
-import { index } from '../../../cluster/numbers.js';
-import type { Entry, Ready } from '../../../cluster/raft/types.js';
-import type { SimulatedMember } from './simulated-member.js';
+import { index } from '../../../cluster/numbers.ts';
+import type { Entry, Ready } from '../../../cluster/raft/types.ts';
+import type { SimulatedMember } from './simulated-member.ts';
 
 interface Committed {
   readonly entry: Entry;

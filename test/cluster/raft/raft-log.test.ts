@@ -1,8 +1,8 @@
 import test from 'ava';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import { RaftLog } from '../../../cluster/raft/raft-log.js';
-import type { Entry } from '../../../cluster/raft/types.js';
-import { logWithTerms } from './memory-log.js';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import { RaftLog } from '../../../cluster/raft/raft-log.ts';
+import type { Entry } from '../../../cluster/raft/types.ts';
+import { logWithTerms } from './memory-log.ts';
 
 const membership = { voters: [memberId(1n)], outgoing: [], learners: [] };
 const entry = (at: number, of: number): Entry => ({

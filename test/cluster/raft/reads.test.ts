@@ -1,8 +1,8 @@
 import test from 'ava';
-import { index, memberId } from '../../../cluster/numbers.js';
-import { bytes } from './bytes.js';
-import { SimulatedCluster } from './simulated-cluster.js';
-import type { SimulatedMember } from './simulated-member.js';
+import { index, memberId } from '../../../cluster/numbers.ts';
+import { bytes } from './bytes.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+import type { SimulatedMember } from './simulated-member.ts';
 
 const grants = (member: SimulatedMember) => member.takeReads().map(({ context, index }) => [context, Number(index)]);
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { index, memberId, term } from '../../../cluster/numbers.js';
-import type { Message } from '../../../cluster/raft/types.js';
-import { bytes } from './bytes.js';
-import { SimulatedCluster } from './simulated-cluster.js';
-import type { SimulatedMember } from './simulated-member.js';
+import { index, memberId, term } from '../../../cluster/numbers.ts';
+import type { Message } from '../../../cluster/raft/types.ts';
+import { bytes } from './bytes.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
+import type { SimulatedMember } from './simulated-member.ts';
 
 const [one, two, three] = [memberId(1n), memberId(2n), memberId(3n)];
 const terms = ({ log }: SimulatedMember) => log.all().map((entry) => Number(entry.term));

@@ -1,7 +1,7 @@
-import { type MemberId, memberId } from '../../../cluster/numbers.js';
-import type { Entry, Membership, Message } from '../../../cluster/raft/types.js';
-import { logWithTerms } from './memory-log.js';
-import { SimulatedMember, type SimulatedOptions } from './simulated-member.js';
+import { type MemberId, memberId } from '../../../cluster/numbers.ts';
+import type { Entry, Membership, Message } from '../../../cluster/raft/types.ts';
+import { logWithTerms } from './memory-log.ts';
+import { SimulatedMember, type SimulatedOptions } from './simulated-member.ts';
 
 /** A message on its way; a snapshot takes the sender's state along. */
 export interface Packet {

@@ -1,5 +1,5 @@
-import { type Index, index, type MemberId, noMember, term } from '../../../cluster/numbers.js';
-import { Raft } from '../../../cluster/raft/raft.js';
+import { type Index, index, type MemberId, noMember, term } from '../../../cluster/numbers.ts';
+import { Raft } from '../../../cluster/raft/raft.ts';
 import type {
   Entry,
   HardState,
@@ -8,9 +8,9 @@ import type {
   ReadState,
   Ready,
   SnapshotMetadata,
-} from '../../../cluster/raft/types.js';
-import { changed } from './changed.js';
-import type { MemoryLog } from './memory-log.js';
+} from '../../../cluster/raft/types.ts';
+import { changed } from './changed.ts';
+import type { MemoryLog } from './memory-log.ts';
 
 export interface SimulatedOptions {
   readonly electionTicks: number;

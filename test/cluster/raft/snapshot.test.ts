@@ -1,7 +1,7 @@
 import test from 'ava';
-import { index, memberId } from '../../../cluster/numbers.js';
-import { bytes } from './bytes.js';
-import { SimulatedCluster } from './simulated-cluster.js';
+import { index, memberId } from '../../../cluster/numbers.ts';
+import { bytes } from './bytes.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 const three = memberId(3n);
 /** Member 3 has missed what members 1 and 2 have compacted. */

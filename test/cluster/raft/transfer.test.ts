@@ -1,7 +1,7 @@
 import test from 'ava';
-import { memberId, noMember } from '../../../cluster/numbers.js';
-import { bytes } from './bytes.js';
-import { SimulatedCluster } from './simulated-cluster.js';
+import { memberId, noMember } from '../../../cluster/numbers.ts';
+import { bytes } from './bytes.ts';
+import { SimulatedCluster } from './simulated-cluster.ts';
 
 const [two, three] = [memberId(2n), memberId(3n)];
 const findLeader = (cluster: SimulatedCluster, asSeenBy: number) => cluster.member(asSeenBy).raft.status().leader;

@@ -3,17 +3,17 @@ import { copyFile, mkdir, open, readdir, stat, truncate, writeFile } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import type { ClusterError } from '../../../cluster/errors.js';
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.js';
-import { bytes } from '../../support/bytes.js';
-import { withMounts } from '../../support/mounts.js';
-import { execute } from '../../support/programs.js';
-import { within } from '../../support/wait.js';
-import { freshFolder, openBackend } from './folder.js';
-import { killAfter } from './killing.js';
-import { rowCount, rowKey } from './writer.js';
+import type { ClusterError } from '../../../cluster/errors.ts';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import { openBackendTable, openLmdb } from '../../../cluster/store/tables/data-file.ts';
+import { bytes } from '../../support/bytes.ts';
+import { withMounts } from '../../support/mounts.ts';
+import { execute } from '../../support/programs.ts';
+import { within } from '../../support/wait.ts';
+import { freshFolder, openBackend } from './folder.ts';
+import { killAfter } from './killing.ts';
+import { rowCount, rowKey } from './writer.ts';
 
 const textOf = (row: Uint8Array | undefined): string | undefined => row && Buffer.from(row).toString();
 
@@ -112,7 +112,7 @@ test('a write outside a transaction is refused', async (t) => {
 
 test('a process that is killed at any time leaves complete entries, including all durable ones', async (t) => {
   const path = join(await freshFolder(t), 'state.mdb');
-  const writer = fileURLToPath(new URL('./writer.js', import.meta.url));
+  const writer = fileURLToPath(new URL('writer.ts', import.meta.url));
   for (let life = 0; life < 10; life++) {
     const child = spawn(process.execPath, [writer, path], { stdio: ['ignore', 'pipe', 'inherit'] });
     const durable = await killAfter(child, 2 + life, life * 3);

@@ -1,14 +1,14 @@
 import { open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import { appliedIndexKey, backendTable } from '../../../cluster/store/inspection/row-hash.js';
-import { openLmdb, openLmdbTable } from '../../../cluster/store/tables/data-file.js';
-import { bytes } from '../../support/bytes.js';
-import { seeded } from '../log/fixtures.js';
-import { freshFolder, openBackend } from './folder.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import { appliedIndexKey, backendTable } from '../../../cluster/store/inspection/row-hash.ts';
+import { openLmdb, openLmdbTable } from '../../../cluster/store/tables/data-file.ts';
+import { bytes } from '../../support/bytes.ts';
+import { seeded } from '../log/fixtures.ts';
+import { freshFolder, openBackend } from './folder.ts';
 
 // Files are damaged while no member has them open: each is refused, or holds exactly what was written.
 

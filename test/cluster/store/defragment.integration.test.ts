@@ -3,13 +3,13 @@ import { readdir, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import { bytes } from '../../support/bytes.js';
-import { within } from '../../support/wait.js';
-import { freshFolder, openBackend } from './folder.js';
-import { killAfter } from './killing.js';
-import { rowCount, rowKey } from './writer.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import { bytes } from '../../support/bytes.ts';
+import { within } from '../../support/wait.ts';
+import { freshFolder, openBackend } from './folder.ts';
+import { killAfter } from './killing.ts';
+import { rowCount, rowKey } from './writer.ts';
 
 const entryOf = (row: Uint8Array | undefined): string | undefined =>
   row && Buffer.from(row).toString('latin1').split('/')[0];
@@ -118,7 +118,7 @@ test('files of a defragmentation in a killed process are removed', async (t) => 
 
 test('a process that is killed during a defragmentation leaves complete entries, including all durable ones', async (t) => {
   const path = join(await freshFolder(t), 'state.mdb');
-  const defragmenter = fileURLToPath(new URL('./defragmenter.js', import.meta.url));
+  const defragmenter = fileURLToPath(new URL('defragmenter.ts', import.meta.url));
   for (let life = 0; life < 12; life++) {
     const env = { ...process.env, DEFRAGMENTED: path };
     const child = spawn(process.execPath, [defragmenter], { env, stdio: ['ignore', 'pipe', 'inherit'] });

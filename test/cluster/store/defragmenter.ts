@@ -1,7 +1,7 @@
 // A process to be killed: as `writer`, and its file is made compact over and over meanwhile.
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import { rowCount, rowKey } from './writer.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import { rowCount, rowKey } from './writer.ts';
 
 const { DEFRAGMENTED: path } = process.env;
 

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { index, revision } from '../../../cluster/numbers.js';
-import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.js';
-import { fc } from '../../support/fast-check.js';
-import { freshStore } from './folder.js';
-import { del, get, put, txn } from './operations.js';
-import { countRowsRead } from './row-counter.js';
+import { index, revision } from '../../../cluster/numbers.ts';
+import type { DeleteRange, Put, Txn } from '../../../cluster/operations/kv.ts';
+import { fc } from '../../support/fast-check.ts';
+import { freshStore } from './folder.ts';
+import { del, get, put, txn } from './operations.ts';
+import { countRowsRead } from './row-counter.ts';
 
 test('a lock does not read the deleted keys of its earlier holders again', async (t) => {
   const { backend, kv } = await freshStore(t);

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { Backend, Kv } from '../../../cluster/store/index.js';
+import { Backend, Kv } from '../../../cluster/store/index.ts';
 
 /** A fresh folder, gone after the test. */
 export async function freshFolder(t: ExecutionContext): Promise<string> {

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import test from 'ava';
-import { index, leaseId, revision } from '../../../cluster/numbers.js';
-import type { KeyValue, Range } from '../../../cluster/operations/kv.js';
-import { Kv } from '../../../cluster/store/index.js';
-import { freshFolder, freshStore, openBackend } from './folder.js';
-import { del, fromKey, get, put, type Text, txn, when } from './operations.js';
+import { index, leaseId, revision } from '../../../cluster/numbers.ts';
+import type { KeyValue, Range } from '../../../cluster/operations/kv.ts';
+import { Kv } from '../../../cluster/store/index.ts';
+import { freshFolder, freshStore, openBackend } from './folder.ts';
+import { del, fromKey, get, put, type Text, txn, when } from './operations.ts';
 
 type Store = Awaited<ReturnType<typeof freshStore>>;
 

@@ -1,11 +1,11 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { verifyPages } from '../../../cluster/store/inspection/inspection.js';
-import { PageFile } from '../../../cluster/store/inspection/page-file.js';
-import { hashBytes } from '../../../cluster/store/inspection/row-hash.js';
-import { freshFolder, openBackend } from './folder.js';
+import { index } from '../../../cluster/numbers.ts';
+import { verifyPages } from '../../../cluster/store/inspection/inspection.ts';
+import { PageFile } from '../../../cluster/store/inspection/page-file.ts';
+import { hashBytes } from '../../../cluster/store/inspection/row-hash.ts';
+import { freshFolder, openBackend } from './folder.ts';
 
 const rows = 12;
 

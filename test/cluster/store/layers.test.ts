@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import test from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import type { RangeOptions, Table } from '../../../cluster/tables.js';
-import { fc } from '../../support/fast-check.js';
-import { memoryTables } from '../auth/memory-tables.js';
-import { freshFolder } from './folder.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import type { RangeOptions, Table } from '../../../cluster/tables.ts';
+import { fc } from '../../support/fast-check.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
+import { freshFolder } from './folder.ts';
 
 const position = fc.nat(200);
 const step = fc.record({

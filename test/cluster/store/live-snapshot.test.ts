@@ -2,11 +2,11 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
-import { bytes } from '../../support/bytes.js';
-import { eventually } from '../../support/wait.js';
-import { freshFolder, openBackend } from './folder.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
+import { bytes } from '../../support/bytes.ts';
+import { eventually } from '../../support/wait.ts';
+import { freshFolder, openBackend } from './folder.ts';
 
 const rowBytes = 100_000;
 

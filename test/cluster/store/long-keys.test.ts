@@ -1,7 +1,7 @@
 import test from 'ava';
-import { index } from '../../../cluster/numbers.js';
-import { freshStore } from './folder.js';
-import { del, fromKey, get, put } from './operations.js';
+import { index } from '../../../cluster/numbers.ts';
+import { freshStore } from './folder.ts';
+import { del, fromKey, get, put } from './operations.ts';
 
 const lengths = [1, 2, 959, 960, 961, 1919, 1920, 1921, 4000, 100_000, 1_572_864];
 

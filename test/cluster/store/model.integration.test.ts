@@ -2,13 +2,13 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { index, revision } from '../../../cluster/numbers.js';
-import type { Compare, KeyRange, Operation, Range } from '../../../cluster/operations/kv.js';
-import { Backend, checkOverlaps, Kv } from '../../../cluster/store/index.js';
-import { checkProperty, fc } from '../../support/fast-check.js';
-import { Model, Refused } from './model.js';
-import { bytes, del, get, put, txn } from './operations.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { index, revision } from '../../../cluster/numbers.ts';
+import type { Compare, KeyRange, Operation, Range } from '../../../cluster/operations/kv.ts';
+import { Backend, checkOverlaps, Kv } from '../../../cluster/store/index.ts';
+import { checkProperty, fc } from '../../support/fast-check.ts';
+import { Model, Refused } from './model.ts';
+import { bytes, del, get, put, txn } from './operations.ts';
 
 // Random lives of a store, compared answer by answer with the model. Keys are few, so that they meet; some are longer
 // than a segment of the key tree, on both sides of its edges.

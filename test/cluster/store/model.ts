@@ -1,4 +1,4 @@
-import { revision } from '../../../cluster/numbers.js';
+import { revision } from '../../../cluster/numbers.ts';
 import type {
   Compare,
   DeleteRange,
@@ -9,7 +9,7 @@ import type {
   Put,
   Range,
   Txn,
-} from '../../../cluster/operations/kv.js';
+} from '../../../cluster/operations/kv.ts';
 
 // The key-value store as its documentation puts it, in the plainest way: a list of all changes, read from the start
 // for every request. Nothing is shared with the store but the types.

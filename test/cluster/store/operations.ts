@@ -1,5 +1,5 @@
-import { noLease, revision } from '../../../cluster/numbers.js';
-import type { Compare, DeleteRange, Operation, Put, Range, Txn } from '../../../cluster/operations/kv.js';
+import { noLease, revision } from '../../../cluster/numbers.ts';
+import type { Compare, DeleteRange, Operation, Put, Range, Txn } from '../../../cluster/operations/kv.ts';
 
 // Operations with etcd's defaults, to be overridden by name.
 

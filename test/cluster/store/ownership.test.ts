@@ -1,16 +1,16 @@
 import { chmod, chown } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { Backend } from '../../../cluster/store/index.js';
-import { execute } from '../../support/programs.js';
-import { freshFolder } from './folder.js';
+import { Backend } from '../../../cluster/store/index.ts';
+import { execute } from '../../support/programs.ts';
+import { freshFolder } from './folder.ts';
 
 const nobody = 65_534;
 const isRoot = process.getuid?.() === 0;
 
 /** In a child process, because LMDB crashes when it can't open its lock file. Root can open any file. */
 const openAsMember = `
-  const { Backend } = await import(${JSON.stringify(new URL('../../../cluster/store/index.js', import.meta.url))});
+  const { Backend } = await import(${JSON.stringify(new URL('../../../cluster/store/index.ts', import.meta.url))});
   if (process.getuid() === 0) process.setuid(${nobody});
   const backend = await Backend.open({ path: process.argv[1] });
   await backend.close();

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { leaseId, noLease, revision } from '../../../cluster/numbers.js';
+import { leaseId, noLease, revision } from '../../../cluster/numbers.ts';
 import {
   type ChangeId,
   decodeKeyHead,
@@ -10,8 +10,8 @@ import {
   type KeyHead,
   type RevisionRecord,
   valueOfRecord,
-} from '../../../cluster/store/keys/records.js';
-import { fc } from '../../support/fast-check.js';
+} from '../../../cluster/store/keys/records.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const number = fc.oneof(fc.nat({ max: 300 }), fc.nat(), fc.maxSafeNat());
 const changeId: fc.Arbitrary<ChangeId> = fc.record({ main: number.map(revision), sub: fc.nat() });

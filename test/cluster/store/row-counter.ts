@@ -1,4 +1,4 @@
-import type { Table } from '../../../cluster/tables.js';
+import type { Table } from '../../../cluster/tables.ts';
 
 /** Counts the rows that are read from a table's ranges from now on. */
 export function countRowsRead(table: Table): { rows: number } {

@@ -1,6 +1,6 @@
 // A process to be killed: writes entry after entry, every entry all rows, and says what is durable.
-import { index } from '../../../cluster/numbers.js';
-import { Backend } from '../../../cluster/store/index.js';
+import { index } from '../../../cluster/numbers.ts';
+import { Backend } from '../../../cluster/store/index.ts';
 
 export const rowCount = 100;
 export const rowKey = (row: number): Buffer => Buffer.from(`row ${row}`);

@@ -7,14 +7,14 @@ import { request as httpsRequest } from 'node:https';
 import { join } from 'node:path';
 import { connect as connectTls } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
-import { parseAddress } from '../../../cluster/address.js';
-import { Listener } from '../../../cluster/listener/listener.js';
-import { replacedCaSerial, toCertificateId } from '../../../cluster/tls/certificate-id.js';
-import type { CertificateRules } from '../../../cluster/tls/certificate-rules.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
-import { recordingLogger } from '../../support/recording-logger.js';
-import { until } from '../../support/wait.js';
+import { parseAddress } from '../../../cluster/address.ts';
+import { Listener } from '../../../cluster/listener/listener.ts';
+import { replacedCaSerial, toCertificateId } from '../../../cluster/tls/certificate-id.ts';
+import type { CertificateRules } from '../../../cluster/tls/certificate-rules.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
+import { recordingLogger } from '../../support/recording-logger.ts';
+import { until } from '../../support/wait.ts';
 import {
   contentsOf,
   folderOf,
@@ -23,8 +23,8 @@ import {
   issueUntil,
   makeAuthority,
   type Subject,
-} from './certificates.js';
-import { type ListOptions, Revocations } from './revocations.js';
+} from './certificates.ts';
+import { type ListOptions, Revocations } from './revocations.ts';
 
 /** A port that asks for certificates, and an authority with a list of revoked ones. */
 async function open(t: ExecutionContext, rules: CertificateRules = {}, list: ListOptions = {}, now = () => new Date()) {

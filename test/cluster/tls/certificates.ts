@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
 
 // Certificates for tests, made by openssl: a judge from outside, and on every machine.
 

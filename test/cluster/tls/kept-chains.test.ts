@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { connect, createServer, type TLSSocket } from 'node:tls';
 import test from 'ava';
-import { silentLogger } from '../../../cluster/logger.js';
-import { TlsAdmissionControl } from '../../../cluster/tls/admission.js';
-import { cachePeerChains } from '../../../cluster/tls/certificate-id.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { contentsOf, folderOf, issue, issueAuthority, makeAuthority } from './certificates.js';
-import { Revocations } from './revocations.js';
+import { silentLogger } from '../../../cluster/logger.ts';
+import { TlsAdmissionControl } from '../../../cluster/tls/admission.ts';
+import { cachePeerChains } from '../../../cluster/tls/certificate-id.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import { contentsOf, folderOf, issue, issueAuthority, makeAuthority } from './certificates.ts';
+import { Revocations } from './revocations.ts';
 
 test('a certificate chain that Node has lost is detected and refused, and kept from then on', async (t) => {
   const folder = folderOf(t);

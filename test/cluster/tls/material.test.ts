@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import { recordingLogger } from '../../support/recording-logger.js';
-import { until } from '../../support/wait.js';
-import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import { recordingLogger } from '../../support/recording-logger.ts';
+import { until } from '../../support/wait.ts';
+import { type Authority, folderOf, issue, makeAuthority } from './certificates.ts';
 
 const pollMs = 20;
 

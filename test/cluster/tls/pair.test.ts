@@ -1,11 +1,11 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { readTlsPair } from '../../../cluster/tls/pair.js';
-import { defaultTlsProtocol } from '../../../cluster/tls/protocol.js';
-import { CompanyPki } from '../../support/company-pki.js';
-import { folderOf, issue, makeAuthority } from './certificates.js';
-import { Revocations } from './revocations.js';
+import { readTlsPair } from '../../../cluster/tls/pair.ts';
+import { defaultTlsProtocol } from '../../../cluster/tls/protocol.ts';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { folderOf, issue, makeAuthority } from './certificates.ts';
+import { Revocations } from './revocations.ts';
 
 test('a revocation list is accepted only from a CA whose whole chain leads to a trusted one', (t) => {
   const pki = new CompanyPki(folderOf(t));

@@ -4,18 +4,18 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect, createServer } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
-import { ClusterError } from '../../../cluster/errors.js';
-import { TlsMaterial } from '../../../cluster/tls/material.js';
-import type { TlsFiles } from '../../../cluster/tls/pair.js';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { TlsMaterial } from '../../../cluster/tls/material.ts';
+import type { TlsFiles } from '../../../cluster/tls/pair.ts';
 import {
   type CipherSuite,
   cipherMismatch,
   cipherSuite,
   cipherSuiteNames,
   type TlsProtocol,
-} from '../../../cluster/tls/protocol.js';
-import { recordingLogger } from '../../support/recording-logger.js';
-import { contentsOf, folderOf, issue, makeAuthority } from './certificates.js';
+} from '../../../cluster/tls/protocol.ts';
+import { recordingLogger } from '../../support/recording-logger.ts';
+import { contentsOf, folderOf, issue, makeAuthority } from './certificates.ts';
 
 const suites = (...names: readonly string[]): readonly CipherSuite[] =>
   names.map((name) => cipherSuite(name) ?? fail(name));

@@ -3,11 +3,11 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { toCertificateId } from '../../../cluster/tls/certificate-id.js';
-import { CrlSet, readCrls } from '../../../cluster/tls/revocation-list.js';
-import { requires } from '../../support/required-tools.js';
-import { type Authority, folderOf, issue, makeAuthority } from './certificates.js';
-import { type ListOptions, Revocations } from './revocations.js';
+import { toCertificateId } from '../../../cluster/tls/certificate-id.ts';
+import { CrlSet, readCrls } from '../../../cluster/tls/revocation-list.ts';
+import { requires } from '../../support/required-tools.ts';
+import { type Authority, folderOf, issue, makeAuthority } from './certificates.ts';
+import { type ListOptions, Revocations } from './revocations.ts';
 
 const certificateIn = (file: string) => new X509Certificate(readFileSync(file));
 

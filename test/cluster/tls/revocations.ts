@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Authority } from './certificates.js';
+import type { Authority } from './certificates.ts';
 
 export interface ListOptions {
   readonly form?: 'PEM' | 'DER';

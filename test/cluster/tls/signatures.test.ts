@@ -3,9 +3,9 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { isSignedChain, toCertificateId } from '../../../cluster/tls/certificate-id.js';
-import { SignatureCache } from '../../../cluster/tls/signatures.js';
-import { folderOf, issue, makeAuthority } from './certificates.js';
+import { isSignedChain, toCertificateId } from '../../../cluster/tls/certificate-id.ts';
+import { SignatureCache } from '../../../cluster/tls/signatures.ts';
+import { folderOf, issue, makeAuthority } from './certificates.ts';
 
 const read = ({ cert }: { readonly cert: string }): X509Certificate => new X509Certificate(readFileSync(cert));
 

@@ -1,17 +1,17 @@
 import test from 'ava';
-import { createWatchAuthorizer } from '../../../cluster/apply/permissions.js';
-import { Auth } from '../../../cluster/auth/auth.js';
-import { SimpleTokenStore } from '../../../cluster/auth/tokens.js';
-import { systemClock } from '../../../cluster/clock.js';
-import { ClusterError } from '../../../cluster/errors.js';
-import { revision } from '../../../cluster/numbers.js';
-import type { AuthOperation } from '../../../cluster/operations/action.js';
-import { Kv } from '../../../cluster/store/index.js';
-import { WatchHub } from '../../../cluster/watch/index.js';
-import { fc } from '../../support/fast-check.js';
-import { memoryTables } from '../auth/memory-tables.js';
-import * as op from '../auth/operations.js';
-import { ann } from '../auth/situations.js';
+import { createWatchAuthorizer } from '../../../cluster/apply/permissions.ts';
+import { Auth } from '../../../cluster/auth/auth.ts';
+import { SimpleTokenStore } from '../../../cluster/auth/tokens.ts';
+import { systemClock } from '../../../cluster/clock.ts';
+import { ClusterError } from '../../../cluster/errors.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import type { AuthOperation } from '../../../cluster/operations/action.ts';
+import { Kv } from '../../../cluster/store/index.ts';
+import { WatchHub } from '../../../cluster/watch/index.ts';
+import { fc } from '../../support/fast-check.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
+import * as op from '../auth/operations.ts';
+import { ann } from '../auth/situations.ts';
 
 const range = op.keys('b');
 const options = {

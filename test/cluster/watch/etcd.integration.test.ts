@@ -1,7 +1,7 @@
-import { etcdMinorVersion, startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { startMember } from '../api/member.js';
-import { play } from './script.js';
+import { etcdMinorVersion, startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { startMember } from '../api/member.ts';
+import { play } from './script.ts';
 
 // conformance: Watch.Watch{create_request cancel_request progress_request}
 

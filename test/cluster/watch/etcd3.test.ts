@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { Etcd3 } from 'etcd3';
-import { until } from '../../support/wait.js';
-import { startMember } from '../api/member.js';
+import { until } from '../../support/wait.ts';
+import { startMember } from '../api/member.ts';
 
 /** A way to the endpoint that can be cut while both ends stay up. */
 async function severable(t: ExecutionContext, endpoint: string): Promise<{ port: number; disconnect(): void }> {

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { ExecutionContext } from 'ava';
-import { connect } from '../../../cluster/client/client.js';
-import { revision } from '../../../cluster/numbers.js';
-import { startEtcd } from '../../support/etcd.js';
-import { requires } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
-import { startMember } from '../api/member.js';
+import { connect } from '../../../cluster/client/client.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { requires } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
+import { startMember } from '../api/member.ts';
 
 /** `etcdctl watch …` until it has printed the last line that is expected; gives all that it printed. */
 async function watched(endpoint: string, args: readonly string[], last: RegExp, input = ''): Promise<string> {

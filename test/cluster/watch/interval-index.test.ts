@@ -1,6 +1,6 @@
 import test from 'ava';
-import { IntervalIndex, unboundedEnd } from '../../../cluster/watch/interval-index.js';
-import { seededRandom } from '../../support/seeded-random.js';
+import { IntervalIndex, unboundedEnd } from '../../../cluster/watch/interval-index.ts';
+import { seededRandom } from '../../support/seeded-random.ts';
 
 interface Interval {
   readonly from: string;

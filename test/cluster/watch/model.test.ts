@@ -1,6 +1,6 @@
 import test from 'ava';
-import { seededRandom } from '../../support/seeded-random.js';
-import { WatchModel } from './model.js';
+import { seededRandom } from '../../support/seeded-random.ts';
+import { WatchModel } from './model.ts';
 
 const runs = 30;
 const steps = 400;

@@ -1,8 +1,8 @@
-import { type Revision, revision } from '../../../cluster/numbers.js';
-import { type Change, deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
-import { Kv } from '../../../cluster/store/index.js';
-import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { type Revision, revision } from '../../../cluster/numbers.ts';
+import { type Change, deleteOperation, putOperation } from '../../../cluster/operations/kv.ts';
+import { Kv } from '../../../cluster/store/index.ts';
+import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 // A store with watchers whose clients read when they like, and what they are owed, worked out from a list of all
 // changes.

@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava';
-import { connect, type EtcdClient } from '../../../cluster/client/client.js';
-import { revision } from '../../../cluster/numbers.js';
-import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
-import { range, talkTo, type WatchTalk } from './talk.js';
+import { connect, type EtcdClient } from '../../../cluster/client/client.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { deleteOperation, putOperation } from '../../../cluster/operations/kv.ts';
+import { range, talkTo, type WatchTalk } from './talk.ts';
 
 interface Setting {
   readonly client: EtcdClient;

@@ -1,9 +1,9 @@
 import { Client, type ClientDuplexStream, credentials, Metadata, status } from '@grpc/grpc-js';
 import type { ExecutionContext } from 'ava';
-import { int64ToNumber } from '../../../cluster/wire/fields.js';
+import { int64ToNumber } from '../../../cluster/wire/fields.ts';
 import type { etcdserverpb, mvccpb } from '../../../cluster/wire/generated/messages.js';
-import { watchMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/wait.js';
+import { watchMethods } from '../../../cluster/wire/services.ts';
+import { until } from '../../support/wait.ts';
 
 type Request = etcdserverpb.WatchRequest.$Properties;
 type WatchMessage = etcdserverpb.WatchResponse;

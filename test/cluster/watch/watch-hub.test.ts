@@ -1,11 +1,11 @@
 import test from 'ava';
-import { systemClock } from '../../../cluster/clock.js';
-import { revision } from '../../../cluster/numbers.js';
-import { putOperation } from '../../../cluster/operations/kv.js';
-import { Kv } from '../../../cluster/store/index.js';
-import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.js';
-import { until, within } from '../../support/wait.js';
-import { memoryTables } from '../auth/memory-tables.js';
+import { systemClock } from '../../../cluster/clock.ts';
+import { revision } from '../../../cluster/numbers.ts';
+import { putOperation } from '../../../cluster/operations/kv.ts';
+import { Kv } from '../../../cluster/store/index.ts';
+import { WatchHub, type WatchMessage, type WatchOptions, type WatchStream } from '../../../cluster/watch/index.ts';
+import { until, within } from '../../support/wait.ts';
+import { memoryTables } from '../auth/memory-tables.ts';
 
 const all: WatchOptions = {
   range: { key: Buffer.of(0), end: Buffer.of(0) },

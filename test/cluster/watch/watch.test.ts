@@ -1,10 +1,10 @@
 import test from 'ava';
-import { noMember, revision } from '../../../cluster/numbers.js';
-import { deleteOperation, putOperation } from '../../../cluster/operations/kv.js';
-import type { WatchHub } from '../../../cluster/watch/index.js';
-import { until } from '../../support/wait.js';
-import { startMember, type TestMember } from '../api/member.js';
-import { range, talkTo } from './talk.js';
+import { noMember, revision } from '../../../cluster/numbers.ts';
+import { deleteOperation, putOperation } from '../../../cluster/operations/kv.ts';
+import type { WatchHub } from '../../../cluster/watch/index.ts';
+import { until } from '../../support/wait.ts';
+import { startMember, type TestMember } from '../api/member.ts';
+import { range, talkTo } from './talk.ts';
 
 // conformance: Watch.Watch{create_request.progress_notify progress_request}
 

@@ -1,12 +1,12 @@
 import test from 'ava';
-import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.js';
-import { leaseId, revision } from '../../../cluster/numbers.js';
-import type { Compare, KeyValue, Operation, OperationResult, Txn } from '../../../cluster/operations/kv.js';
-import { permissionMessage, permissionOf } from '../../../cluster/wire/fields.js';
+import { ClusterError, type ClusterErrorCode } from '../../../cluster/errors.ts';
+import { leaseId, revision } from '../../../cluster/numbers.ts';
+import type { Compare, KeyValue, Operation, OperationResult, Txn } from '../../../cluster/operations/kv.ts';
+import { permissionMessage, permissionOf } from '../../../cluster/wire/fields.ts';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { txnFromProto, txnToProto } from '../../../cluster/wire/requests.js';
-import { txnResponse, txnResultOf } from '../../../cluster/wire/responses.js';
-import { fc } from '../../support/fast-check.js';
+import { txnFromProto, txnToProto } from '../../../cluster/wire/requests.ts';
+import { txnResponse, txnResultOf } from '../../../cluster/wire/responses.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const bytes = fc.uint8Array({ maxLength: 8 }).map((value) => Buffer.from(value));
 const end = fc.option(fc.uint8Array({ minLength: 1, maxLength: 8 }), { nil: undefined });

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { methodMessageTypes, protoToJson } from '../../../cluster/wire/json.js';
-import { jsonPieces } from '../../../cluster/wire/json-pieces.js';
-import { methodsOf, ownProtos } from './protos.js';
-import { samplesOf } from './samples.js';
+import { methodMessageTypes, protoToJson } from '../../../cluster/wire/json.ts';
+import { jsonPieces } from '../../../cluster/wire/json-pieces.ts';
+import { methodsOf, ownProtos } from './protos.ts';
+import { samplesOf } from './samples.ts';
 
 test('every response has the same JSON in pieces of any size as in one piece', (t) => {
   for (const { path } of methodsOf(ownProtos).filter((method) => /^\/(etcdserverpb|v3)/.test(method.path))) {

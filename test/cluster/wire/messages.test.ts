@@ -2,10 +2,10 @@ import test from 'ava';
 import Long from 'long';
 import type { Type } from 'protobufjs';
 import type { Writer } from 'protobufjs/minimal.js';
-import '../../../cluster/wire/method.js';
+import '../../../cluster/wire/method.ts';
 import * as generated from '../../../cluster/wire/generated/messages.js';
-import { etcd3Protos, messagesOf } from './protos.js';
-import { samplesOf } from './samples.js';
+import { etcd3Protos, messagesOf } from './protos.ts';
+import { samplesOf } from './samples.ts';
 
 interface Codec {
   encode(shape: object): Writer;

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 
-const project = fileURLToPath(new URL('../../../../', import.meta.url));
+const project = fileURLToPath(new URL('../../../', import.meta.url));
 
 function loaded(folder: string, files: readonly string[]): protobuf.Root {
   const root = new protobuf.Root();

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { leaseId, revision } from '../../../cluster/numbers.js';
+import { leaseId, revision } from '../../../cluster/numbers.ts';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { encodeRangeKvs } from '../../../cluster/wire/range-kvs.js';
-import { keyValueMessage } from '../../../cluster/wire/responses.js';
-import { fc } from '../../support/fast-check.js';
+import { encodeRangeKvs } from '../../../cluster/wire/range-kvs.ts';
+import { keyValueMessage } from '../../../cluster/wire/responses.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const edge = fc.constantFrom(0, 1, 127, 128, 16_383, 16_384);
 const number = fc.oneof(edge, fc.maxSafeNat());

@@ -1,6 +1,6 @@
 import test from 'ava';
-import * as services from '../../../cluster/wire/services.js';
-import { etcd3Protos, methodsOf, ownProtos } from './protos.js';
+import * as services from '../../../cluster/wire/services.ts';
+import { etcd3Protos, methodsOf, ownProtos } from './protos.ts';
 
 const byPath = (one: { path: string }, other: { path: string }): number => (one.path < other.path ? -1 : 1);
 const ours = Object.values(services)

@@ -1,6 +1,6 @@
 import { status as grpc } from '@grpc/grpc-js';
 import test from 'ava';
-import { ClusterError, errorCodeFromMessage, toGrpcStatus } from '../../../cluster/errors.js';
+import { ClusterError, errorCodeFromMessage, toGrpcStatus } from '../../../cluster/errors.ts';
 
 test('an error with a text of etcd is sent with that text, whatever its own message is', (t) => {
   const error = new ClusterError('compacted', 'revision 3 is below 7');

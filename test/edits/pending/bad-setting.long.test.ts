@@ -1,6 +1,6 @@
-import { testEngine } from '../../support/engines.js';
-import { requires } from '../../support/required-tools.js';
-import { checkBadSetting } from './bad-setting.js';
+import { testEngine } from '../../support/engines.ts';
+import { requires } from '../../support/required-tools.ts';
+import { checkBadSetting } from './bad-setting.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

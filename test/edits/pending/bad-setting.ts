@@ -4,13 +4,13 @@
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../../wizard/plan/plan.js';
-import { runDoctor } from '../../support/final-checks/doctor.js';
-import { Cluster } from '../cluster.js';
-import { set } from '../edit.js';
-import { checkOneCluster } from '../observe.js';
-import { startCluster } from '../run.js';
-import type { SiteKind } from '../site.js';
+import type { EngineName } from '../../../wizard/plan/plan.ts';
+import { runDoctor } from '../../support/final-checks/doctor.ts';
+import { Cluster } from '../cluster.ts';
+import { set } from '../edit.ts';
+import { checkOneCluster } from '../observe.ts';
+import { startCluster } from '../run.ts';
+import type { SiteKind } from '../site.ts';
 
 const logFlag = ({ engine }: Cluster): string => (engine === 'etcd' ? 'log-outputs' : 'audit-log');
 

@@ -3,18 +3,18 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
-import { listEditedFields } from '../../../wizard/plan/differences.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { testEngine } from '../../support/engines.js';
-import { asUser, isAllowed } from '../../support/etcdctl.js';
-import { engineFields } from '../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { shared } from '../../support/shared-fixture.js';
-import type { Cluster } from '../cluster.js';
-import { add, type Edit, set } from '../edit.js';
-import { readerOf } from '../rows/access.js';
+import { listEditedFields } from '../../../wizard/plan/differences.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { testEngine } from '../../support/engines.ts';
+import { asUser, isAllowed } from '../../support/etcdctl.ts';
+import { engineFields } from '../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shared } from '../../support/shared-fixture.ts';
+import type { Cluster } from '../cluster.ts';
+import { add, type Edit, set } from '../edit.ts';
+import { readerOf } from '../rows/access.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

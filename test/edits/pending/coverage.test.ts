@@ -5,14 +5,14 @@ import { isDeepStrictEqual } from 'node:util';
 import test from 'ava';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { parsePlan } from '../../../wizard/plan/parse.js';
-import { planSchema } from '../../../wizard/plan/schema.js';
-import { commands } from '../../../wizard/ui/cli/catalogue/catalogue.js';
-import { commandOf } from '../../commands/columns.js';
-import { bothEngines } from '../../support/engines.js';
-import { Cluster } from '../cluster.js';
-import { steps } from './commands.js';
-import { initial, pendingPlans } from './plans.js';
+import { parsePlan } from '../../../wizard/plan/parse.ts';
+import { planSchema } from '../../../wizard/plan/schema.ts';
+import { commands } from '../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { commandOf } from '../../commands/columns.ts';
+import { bothEngines } from '../../support/engines.ts';
+import { Cluster } from '../cluster.ts';
+import { steps } from './commands.ts';
+import { initial, pendingPlans } from './plans.ts';
 
 /** The paths of all values. `*` stands for the entries of a list or a map. */
 function fieldsOf(schema: z.core.JSONSchema._JSONSchema, path: readonly string[] = []): (readonly string[])[] {

@@ -1,5 +1,5 @@
-import { testEngine } from '../../support/engines.js';
-import { pendingPlans } from './plans.js';
-import { testPendingPlans } from './run.js';
+import { testEngine } from '../../support/engines.ts';
+import { pendingPlans } from './plans.ts';
+import { testPendingPlans } from './run.ts';
 
 testPendingPlans(testEngine('etcd'), pendingPlans);

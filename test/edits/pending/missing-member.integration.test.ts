@@ -1,6 +1,6 @@
-import { bothEngines } from '../../support/engines.js';
-import { requires } from '../../support/required-tools.js';
-import { checkMissingMembers } from './missing-member.js';
+import { bothEngines } from '../../support/engines.ts';
+import { requires } from '../../support/required-tools.ts';
+import { checkMissingMembers } from './missing-member.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

@@ -5,17 +5,17 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { peerName } from '#pki';
-import type { Verification } from '../../../wizard/access/probes/verification.js';
-import type { EngineName } from '../../../wizard/plan/plan.js';
-import { type EtcdctlOptions, etcdctlFor, isAllowed, kitIn, runEtcdctl } from '../../support/etcdctl.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { main } from '../../support/quorate.js';
-import { until } from '../../support/wait.js';
-import { Cluster, type Member } from '../cluster.js';
-import { add, remove, set } from '../edit.js';
-import { clientUrl, oldKit, request } from '../observe.js';
-import { startCluster } from '../run.js';
-import type { SiteKind } from '../site.js';
+import type { Verification } from '../../../wizard/access/probes/verification.ts';
+import type { EngineName } from '../../../wizard/plan/plan.ts';
+import { type EtcdctlOptions, etcdctlFor, isAllowed, kitIn, runEtcdctl } from '../../support/etcdctl.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { main } from '../../support/quorate.ts';
+import { until } from '../../support/wait.ts';
+import { Cluster, type Member } from '../cluster.ts';
+import { add, remove, set } from '../edit.ts';
+import { clientUrl, oldKit, request } from '../observe.ts';
+import { startCluster } from '../run.ts';
+import type { SiteKind } from '../site.ts';
 
 const connectionOf = (cluster: Cluster, user: string, member: Member): EtcdctlOptions => ({
   ...kitIn(cluster.file(`kits/${user}`), user),

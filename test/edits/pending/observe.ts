@@ -5,14 +5,14 @@ import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { EtcdClient } from '#cluster';
-import { formatPermissions } from '../../../wizard/access/format-keys.js';
-import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { activeGrants } from '../../../wizard/access/history/grants.js';
-import { readAccess } from '../../../wizard/access/live.js';
-import { effectiveUserPermissions } from '../../../wizard/access/users-and-roles.js';
-import { acceptsConnections } from '../../../wizard/members/client/health.js';
-import { readTree } from '../../lifecycle/processes.js';
-import type { Cluster } from '../cluster.js';
+import { formatPermissions } from '../../../wizard/access/format-keys.ts';
+import { openHistoryFile } from '../../../wizard/access/history/file.ts';
+import { activeGrants } from '../../../wizard/access/history/grants.ts';
+import { readAccess } from '../../../wizard/access/live.ts';
+import { effectiveUserPermissions } from '../../../wizard/access/users-and-roles.ts';
+import { acceptsConnections } from '../../../wizard/members/client/health.ts';
+import { readTree } from '../../lifecycle/processes.ts';
+import type { Cluster } from '../cluster.ts';
 
 /** Values by subject, such as `store user ann` or `users/ann/README.md`. */
 export type Observation = ReadonlyMap<string, string>;

@@ -1,11 +1,11 @@
 // The applied plan of the comparison, and the edits that are pending meanwhile.
 
-import type { Cluster } from '../cluster.js';
-import { add, type Edit, remove, rename, set } from '../edit.js';
-import { firstPortal } from '../portal-client.js';
-import { readerOf } from '../rows/access.js';
-import { otherCas } from '../rows/certificates.js';
-import { initialStatefulSet, statefulSetRows } from '../rows/statefulset.js';
+import type { Cluster } from '../cluster.ts';
+import { add, type Edit, remove, rename, set } from '../edit.ts';
+import { firstPortal } from '../portal-client.ts';
+import { readerOf } from '../rows/access.ts';
+import { otherCas } from '../rows/certificates.ts';
+import { initialStatefulSet, statefulSetRows } from '../rows/statefulset.ts';
 
 const setEach = (section: string, values: Readonly<Record<string, Parameters<typeof set>[1]>>): Edit[] =>
   Object.entries(values).map(([field, value]) => set(`${section}.${field}`, value));

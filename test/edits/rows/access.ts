@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { activeGrants } from '../../../wizard/access/history/grants.js';
-import { credentialFlags } from '../../lifecycle/etcdctl.js';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { clientUrl, type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.js';
-import type { Round, Topic } from '../row.js';
+import { openHistoryFile } from '../../../wizard/access/history/file.ts';
+import { activeGrants } from '../../../wizard/access/history/grants.ts';
+import { credentialFlags } from '../../lifecycle/etcdctl.ts';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { clientUrl, type Kit, namesInStore, newKit, oldKit, request, responds } from '../observe.ts';
+import type { Round, Topic } from '../row.ts';
 
 /** A role that reads the keys below its name. */
 export const readerOf = (name: string) => ({ name, permissions: [{ access: 'read', prefix: `/${name}/` }] });

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { daysLeft, handshake, keyTypeOf, oldKit, servedCertificate } from '../observe.js';
-import type { Round, Topic } from '../row.js';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { daysLeft, handshake, keyTypeOf, oldKit, servedCertificate } from '../observe.ts';
+import type { Round, Topic } from '../row.ts';
 
 const constraints = 'pki.nameConstraints';
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { randomUUID, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { rootCertificates } from 'node:tls';
-import type { Cluster } from '../cluster.js';
-import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
-import { daysLeft, handshake, keyTypeOf, newKit, request, servedCertificate } from '../observe.js';
-import type { InEffect, Round, Row, Topic } from '../row.js';
+import type { Cluster } from '../cluster.ts';
+import { add, type Edit, remove, rename, reorder, set } from '../edit.ts';
+import { daysLeft, handshake, keyTypeOf, newKit, request, servedCertificate } from '../observe.ts';
+import type { InEffect, Round, Row, Topic } from '../row.ts';
 
 /**
  * @param words - of `cert issue`

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
-import { serviceName } from '../../../wizard/plan/plan.js';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { handshake, quotas } from '../observe.js';
-import type { Round, Topic } from '../row.js';
+import { serviceName } from '../../../wizard/plan/plan.ts';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { handshake, quotas } from '../observe.ts';
+import type { Round, Topic } from '../row.ts';
 
 const aes128 = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const aes256 = 'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384';

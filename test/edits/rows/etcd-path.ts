@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { etcdPath } from '../../support/required-tools.js';
-import type { Cluster } from '../cluster.js';
-import { set } from '../edit.js';
-import type { Round, Topic } from '../row.js';
+import { etcdPath } from '../../support/required-tools.ts';
+import type { Cluster } from '../cluster.ts';
+import { set } from '../edit.ts';
+import type { Round, Topic } from '../row.ts';
 
 const ownEtcd = '/opt/etcd/bin/etcd';
 

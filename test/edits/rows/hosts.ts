@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Cluster } from '../cluster.js';
-import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
-import { request } from '../observe.js';
-import type { InEffect, Round, Topic } from '../row.js';
+import type { Cluster } from '../cluster.ts';
+import { add, type Edit, remove, rename, reorder, set } from '../edit.ts';
+import { request } from '../observe.ts';
+import type { InEffect, Round, Topic } from '../row.ts';
 
 const loginLog = '/tmp/logins';
 

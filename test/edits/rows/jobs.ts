@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
-import type { Cluster } from '../cluster.js';
-import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
-import { minutesLeft } from '../observe.js';
-import { commonName, issuerOf, providerLog, proxyUrl, runJob } from '../providers.js';
-import type { Row } from '../row.js';
+import type { Cluster } from '../cluster.ts';
+import { add, type Edit, remove, rename, reorder, set } from '../edit.ts';
+import { minutesLeft } from '../observe.ts';
+import { commonName, issuerOf, providerLog, proxyUrl, runJob } from '../providers.ts';
+import type { Row } from '../row.ts';
 
 const job =
   (project: string, user = 'build') =>

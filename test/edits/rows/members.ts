@@ -1,10 +1,10 @@
 // After each round, `checkOneCluster` compares every member's member list with the plan, including the addresses.
 
 import assert from 'node:assert/strict';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { listeners, servedCertificate } from '../observe.js';
-import type { Round, Topic } from '../row.js';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { listeners, servedCertificate } from '../observe.ts';
+import type { Round, Topic } from '../row.ts';
 
 /** The names below .example in the certificate that the member presents. */
 const hasNames = (member: string, expected: readonly string[]) => async (cluster: Cluster) => {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { X509Certificate } from 'node:crypto';
-import { main } from '../../support/quorate.js';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { daysLeft, listeners, responds } from '../observe.js';
+import { main } from '../../support/quorate.ts';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { daysLeft, listeners, responds } from '../observe.ts';
 import {
   createSelfSigned,
   enrol,
@@ -12,9 +12,9 @@ import {
   installedSettings,
   portalHost,
   portalUrl,
-} from '../portal-client.js';
-import type { Round, Topic } from '../row.js';
-import { readerOf } from './access.js';
+} from '../portal-client.ts';
+import type { Round, Topic } from '../row.ts';
+import { readerOf } from './access.ts';
 
 const invite = async (cluster: Cluster, ...args: readonly string[]): Promise<{ link: string; code: string }> =>
   JSON.parse((await cluster.quorate(['invite', ...args, '--yes', '--json'])).stdout).invitations[0];

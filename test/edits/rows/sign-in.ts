@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { oldKit, request } from '../observe.js';
-import { firstPortal, installedSettings, portalUrl } from '../portal-client.js';
-import { issuerOf, providerLog, proxyUrl, signIn, startProviders } from '../providers.js';
-import type { Round, Topic } from '../row.js';
-import { readerOf } from './access.js';
-import { initialJobs, jobRows } from './jobs.js';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { oldKit, request } from '../observe.ts';
+import { firstPortal, installedSettings, portalUrl } from '../portal-client.ts';
+import { issuerOf, providerLog, proxyUrl, signIn, startProviders } from '../providers.ts';
+import type { Round, Topic } from '../row.ts';
+import { readerOf } from './access.ts';
+import { initialJobs, jobRows } from './jobs.ts';
 
 const account = (name: string, claims: object = {}): object => ({
   preferred_username: name,

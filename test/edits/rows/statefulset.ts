@@ -1,6 +1,6 @@
 // Quorate renders a StatefulSet's manifests, and applying them is left to the user. These rows check the manifests.
 
-import { add, type Edit, remove, rename, reorder, set } from '../edit.js';
+import { add, type Edit, remove, rename, reorder, set } from '../edit.ts';
 
 interface ManifestRow {
   readonly edits: readonly Edit[];

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
-import { findEtcdutl } from '../../support/etcdctl.js';
-import { runHere } from '../../support/quorate.js';
-import type { Cluster } from '../cluster.js';
-import { add, remove, rename, reorder, set } from '../edit.js';
-import { responds } from '../observe.js';
-import type { Round, Topic } from '../row.js';
+import { findEtcdutl } from '../../support/etcdctl.ts';
+import { runHere } from '../../support/quorate.ts';
+import type { Cluster } from '../cluster.ts';
+import { add, remove, rename, reorder, set } from '../edit.ts';
+import { responds } from '../observe.ts';
+import type { Round, Topic } from '../row.ts';
 
 async function newAdmin(name: string) {
   const identity = await generateIdentity();

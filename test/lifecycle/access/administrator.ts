@@ -1,23 +1,26 @@
 // Runs the commands and the library of a build in this process. Only a command that is to be killed gets its own.
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type * as Library from '../../../wizard/index.js';
-import type * as Commands from '../../support/quorate.js';
-import type { Args } from '../operations/operation.js';
-import { execute, type Output } from '../processes.js';
+import type * as Library from '../../../wizard/index.ts';
+import type * as Commands from '../../support/quorate.ts';
+import type { Args } from '../operations/operation.ts';
+import { execute, type Output } from '../processes.ts';
 
 export interface Build {
   readonly commands: typeof Commands;
   readonly library: typeof Library;
 }
 
-/** @param main - The bin of a build, beside which are its compiled modules. */
-export const loadBuild = async (main: string): Promise<Build> => ({
-  commands: await import(join(dirname(main), '../test/support/quorate.js')),
-  library: await import(join(dirname(main), '../wizard/index.js')),
-});
+/** @param main - The bin of a build. Up to 0.10.0, its modules were compiled to dist/. */
+export async function loadBuild(main: string): Promise<Build> {
+  const top = join(dirname(main), '../..');
+  const isCompiled = existsSync(join(top, 'scripts/compile.mjs'));
+  const load = (name: string) => import(join(top, isCompiled ? `dist/${name}.js` : `${name}.ts`));
+  return { commands: await load('test/support/quorate'), library: await load('wizard/index') };
+}
 
-const killHook = new URL('../kill-hook.js', import.meta.url).href;
+const killHook = new URL('../kill-hook.ts', import.meta.url).href;
 /** The library's errors that stand for the exit code 2. */
 const stepsRemain: readonly unknown[] = ['connections-open', 'steps-remain'];
 /** Every change of access is in one of these files before it is anywhere else. */

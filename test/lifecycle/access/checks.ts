@@ -1,9 +1,9 @@
 // Compares what the clients can do with the models. There are several models after a step whose result is unknown.
 import { setTimeout as delay } from 'node:timers/promises';
-import { Violation } from '../violation.js';
-import type { Attempt } from './clients.js';
-import { allows, heldBy, isValid, type Model } from './model.js';
-import type { World } from './world.js';
+import { Violation } from '../violation.ts';
+import type { Attempt } from './clients.ts';
+import { allows, heldBy, isValid, type Model } from './model.ts';
+import type { World } from './world.ts';
 
 const maxPauseMs = 1_000;
 /** Enough for a restart and an election on a busy machine. */

@@ -1,9 +1,9 @@
 // Clients keep every certificate, password, token, connection and watch that they have ever had, and try them all.
 import { randomUUID } from 'node:crypto';
-import { until } from '../../support/wait.js';
-import { type Certificate, Connection, type Outcome, type Watch } from './connection.js';
-import { rights, type Secret } from './model.js';
-import { accessOf, prefixOf } from './words.js';
+import { until } from '../../support/wait.ts';
+import { type Certificate, Connection, type Outcome, type Watch } from './connection.ts';
+import { rights, type Secret } from './model.ts';
+import { accessOf, prefixOf } from './words.ts';
 
 /** What a client has tried, and how the member responded. */
 export interface Attempt {

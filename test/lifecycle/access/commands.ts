@@ -1,6 +1,6 @@
 // Commands for roles, certificates, passwords and the whole cluster.
 import { join } from 'node:path';
-import { type Args, always, combine, when } from '../operations/operation.js';
+import { type Args, always, combine, when } from '../operations/operation.ts';
 import {
   applyEdits,
   bothPlans,
@@ -12,11 +12,11 @@ import {
   roleNames,
   undoChangesByHand,
   userNames,
-} from './model.js';
-import { type Command, noEffect } from './operation.js';
-import { users } from './user-commands.js';
-import { nameIn, oneOrTwo, rightOptions } from './words.js';
-import type { World } from './world.js';
+} from './model.ts';
+import { type Command, noEffect } from './operation.ts';
+import { users } from './user-commands.ts';
+import { nameIn, oneOrTwo, rightOptions } from './words.ts';
+import type { World } from './world.ts';
 
 const usersWithKits = (model: Model): string[] => users(model).filter((user) => !model.ownKeys.has(user));
 

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from 'node:http2';
 import { status } from '@grpc/grpc-js';
-import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.js';
-import { authMethods, kvMethods, watchMethods } from '../../../cluster/wire/services.js';
-import { framed } from '../../support/raw-http2.js';
+import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.ts';
+import { authMethods, kvMethods, watchMethods } from '../../../cluster/wire/services.ts';
+import { framed } from '../../support/raw-http2.ts';
 
 export interface Certificate {
   readonly cert: string;

@@ -2,12 +2,12 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { type Args, combine } from '../operations/operation.js';
-import { grantableRights, type Model, never, userNames } from './model.js';
-import type { Event } from './operation.js';
-import { dateIn, dropRole, giveRole, named, permissionsOf, type Written } from './plan-file.js';
-import { hourOf, isRight, nameIn } from './words.js';
-import type { World } from './world.js';
+import { type Args, combine } from '../operations/operation.ts';
+import { grantableRights, type Model, never, userNames } from './model.ts';
+import type { Event } from './operation.ts';
+import { dateIn, dropRole, giveRole, named, permissionsOf, type Written } from './plan-file.ts';
+import { hourOf, isRight, nameIn } from './words.ts';
+import type { World } from './world.ts';
 
 const editing =
   (edit: (access: Written, args: Args, model: Model) => void) =>

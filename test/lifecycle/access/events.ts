@@ -1,9 +1,9 @@
 // What happens beside Quorate: time passes, an administrator uses etcdctl, and users visit the portal.
-import { always, combine, when } from '../operations/operation.js';
-import { bothPlans, endSecrets, heldBy, type Model, outsider, removeUser } from './model.js';
-import { type Event, noEffect } from './operation.js';
-import { users } from './user-commands.js';
-import { isRight, nameIn } from './words.js';
+import { always, combine, when } from '../operations/operation.ts';
+import { bothPlans, endSecrets, heldBy, type Model, outsider, removeUser } from './model.ts';
+import { type Event, noEffect } from './operation.ts';
+import { users } from './user-commands.ts';
+import { isRight, nameIn } from './words.ts';
 
 export const hoursPerWait = 2;
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { checkProperty, fc } from '../../support/fast-check.js';
-import { AccessArbitrary } from './generator.js';
-import { allows, initialModel, rights } from './model.js';
-import { variants } from './operation.js';
-import { formatSequence, modelAfter, operationNames, parseSequence, type Sequence } from './sequence.js';
+import { checkProperty, fc } from '../../support/fast-check.ts';
+import { AccessArbitrary } from './generator.ts';
+import { allows, initialModel, rights } from './model.ts';
+import { variants } from './operation.ts';
+import { formatSequence, modelAfter, operationNames, parseSequence, type Sequence } from './sequence.ts';
 
 const sequences = new AccessArbitrary({ engine: 'etcd', length: 25 });
 

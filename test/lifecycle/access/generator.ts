@@ -1,10 +1,10 @@
 import { type Random, Value } from 'fast-check';
-import type { Engine } from '../model.js';
-import type { Args } from '../operations/operation.js';
-import { chance, pickWeighted, StepsArbitrary } from '../steps-arbitrary.js';
-import type { RandomOptions } from '../trials.js';
-import { initialModel, type Model } from './model.js';
-import type { Variant } from './operation.js';
+import type { Engine } from '../model.ts';
+import type { Args } from '../operations/operation.ts';
+import { chance, pickWeighted, StepsArbitrary } from '../steps-arbitrary.ts';
+import type { RandomOptions } from '../trials.ts';
+import { initialModel, type Model } from './model.ts';
+import type { Variant } from './operation.ts';
 import {
   type AccessStep,
   modelAfter,
@@ -14,7 +14,7 @@ import {
   operations,
   type Sequence,
   withPossibleSteps,
-} from './sequence.js';
+} from './sequence.ts';
 
 /** Steps that show a fault that is still hidden in a stopped cluster, the plan file or a date. */
 function closingSteps(model: Model): readonly OperationName[] {

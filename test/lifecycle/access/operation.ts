@@ -1,7 +1,7 @@
-import type { Cluster } from '../../../wizard/index.js';
-import type { Args } from '../operations/operation.js';
-import type { Model } from './model.js';
-import type { World } from './world.js';
+import type { Cluster } from '../../../wizard/index.ts';
+import type { Args } from '../operations/operation.ts';
+import type { Model } from './model.ts';
+import type { World } from './world.ts';
 
 /** Words at the end of a step, which say how its command is run. */
 export const variants = [

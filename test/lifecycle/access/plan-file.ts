@@ -1,6 +1,6 @@
 // The section `access` of the plan file, as an administrator writes it.
-import { never, type Plan } from './model.js';
-import { accessOf, prefixOf } from './words.js';
+import { never, type Plan } from './model.ts';
+import { accessOf, prefixOf } from './words.ts';
 
 interface WrittenUser {
   name: string;

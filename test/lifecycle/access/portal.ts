@@ -1,8 +1,8 @@
 // What users do at the portal: they try every invitation that they have ever got, and renew every kit.
 import { cp } from 'node:fs/promises';
-import { Violation } from '../violation.js';
-import type { Administrator } from './administrator.js';
-import { isValid, type Model, type Secret } from './model.js';
+import { Violation } from '../violation.ts';
+import type { Administrator } from './administrator.ts';
+import { isValid, type Model, type Secret } from './model.ts';
 
 interface Invitation extends Secret {
   readonly link: string;

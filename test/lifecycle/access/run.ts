@@ -1,18 +1,18 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { testEngine } from '../../support/engines.js';
-import { LocalSite } from '../local-site.js';
-import type { Failure, Result } from '../run.js';
-import { engineOf } from '../search.js';
-import { formatStep } from '../sequence.js';
-import type { Subject } from '../trials.js';
-import { Violation } from '../violation.js';
-import { Administrator, type Build } from './administrator.js';
-import { checkAccess } from './checks.js';
-import { Clock } from './clock.js';
-import { hoursPerWait } from './events.js';
-import { AccessArbitrary } from './generator.js';
+import { testEngine } from '../../support/engines.ts';
+import { LocalSite } from '../local-site.ts';
+import type { Failure, Result } from '../run.ts';
+import { engineOf } from '../search.ts';
+import { formatStep } from '../sequence.ts';
+import type { Subject } from '../trials.ts';
+import { Violation } from '../violation.ts';
+import { Administrator, type Build } from './administrator.ts';
+import { checkAccess } from './checks.ts';
+import { Clock } from './clock.ts';
+import { hoursPerWait } from './events.ts';
+import { AccessArbitrary } from './generator.ts';
 import {
   type AccessStep,
   formatSequence,
@@ -20,9 +20,9 @@ import {
   operationNames,
   parseSequence,
   type Sequence,
-} from './sequence.js';
-import { takeStep } from './steps.js';
-import { World } from './world.js';
+} from './sequence.ts';
+import { takeStep } from './steps.ts';
+import { World } from './world.ts';
 
 /** The clock is right from the last command on, so a sequence without earlier waits runs at the real time. */
 function hoursBehind({ steps }: Sequence): number {

@@ -1,9 +1,9 @@
-import { main } from '../../support/quorate.js';
-import { releasedMain } from '../../support/released.js';
-import { requires } from '../../support/required-tools.js';
-import { search, setting } from '../trials.js';
-import { loadBuild } from './administrator.js';
-import { accessChanges } from './run.js';
+import { main } from '../../support/quorate.ts';
+import { releasedMain } from '../../support/released.ts';
+import { requires } from '../../support/required-tools.ts';
+import { search, setting } from '../trials.ts';
+import { loadBuild } from './administrator.ts';
+import { accessChanges } from './run.ts';
 
 // The random search for faults of access. ../README.md lists its variables.
 

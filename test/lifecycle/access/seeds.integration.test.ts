@@ -1,11 +1,11 @@
 // Needs its own process: a sequence moves the process's clock.
-import { fc } from '../../support/fast-check.js';
-import { main } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { expectToPass } from '../trials.js';
-import { loadBuild } from './administrator.js';
-import { foundSequences } from './found.js';
-import { accessChanges } from './run.js';
+import { fc } from '../../support/fast-check.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { expectToPass } from '../trials.ts';
+import { loadBuild } from './administrator.ts';
+import { foundSequences } from './found.ts';
+import { accessChanges } from './run.ts';
 
 const { serial } = requires('etcd', 'etcdctl');
 

@@ -1,13 +1,13 @@
-import type { Engine } from '../model.js';
-import type { Args } from '../operations/operation.js';
-import { formatStep, parseSteps, type Step } from '../sequence.js';
-import { otherCommands } from './commands.js';
-import { edits } from './edits.js';
-import { events } from './events.js';
-import { initialModel, type Model } from './model.js';
-import { type Operation, variants } from './operation.js';
-import { userCommands } from './user-commands.js';
-import type { Setup } from './world.js';
+import type { Engine } from '../model.ts';
+import type { Args } from '../operations/operation.ts';
+import { formatStep, parseSteps, type Step } from '../sequence.ts';
+import { otherCommands } from './commands.ts';
+import { edits } from './edits.ts';
+import { events } from './events.ts';
+import { initialModel, type Model } from './model.ts';
+import { type Operation, variants } from './operation.ts';
+import { userCommands } from './user-commands.ts';
+import type { Setup } from './world.ts';
 
 const table = { ...userCommands, ...otherCommands, ...edits, ...events };
 

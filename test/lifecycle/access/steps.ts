@@ -1,7 +1,7 @@
 // Takes one step, and concludes from its exit code which models are possible afterwards.
-import { lastLines } from '../operator.js';
-import type { Output } from '../processes.js';
-import { allChecks, Violation } from '../violation.js';
+import { lastLines } from '../operator.ts';
+import type { Output } from '../processes.ts';
+import { allChecks, Violation } from '../violation.ts';
 import {
   checkAccess,
   checkNoLeak,
@@ -9,12 +9,12 @@ import {
   closeEndedConnections,
   excuseOpenConnections,
   withdrawExcuses,
-} from './checks.js';
-import { type Model, userNames } from './model.js';
-import type { Command, Event } from './operation.js';
-import { type AccessStep, isRepeat, modelAfter, operandsOf, operations } from './sequence.js';
-import { isChangedByHand } from './words.js';
-import type { World } from './world.js';
+} from './checks.ts';
+import { type Model, userNames } from './model.ts';
+import type { Command, Event } from './operation.ts';
+import { type AccessStep, isRepeat, modelAfter, operandsOf, operations } from './sequence.ts';
+import { isChangedByHand } from './words.ts';
+import type { World } from './world.ts';
 
 /** Each member of etcd may have to restart after a date. Three of them have three minutes. */
 const dateGraceMs = 60_000;

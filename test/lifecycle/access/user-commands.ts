@@ -1,8 +1,8 @@
 // Commands that add and remove users, and change their roles.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { GrantOptions } from '../../../wizard/library/types.js';
-import { type Args, combine, when } from '../operations/operation.js';
+import type { GrantOptions } from '../../../wizard/library/types.ts';
+import { type Args, combine, when } from '../operations/operation.ts';
 import {
   bothPlans,
   type Grants,
@@ -16,8 +16,8 @@ import {
   revokeRole,
   rightsOf,
   userNames,
-} from './model.js';
-import type { Command } from './operation.js';
+} from './model.ts';
+import type { Command } from './operation.ts';
 import {
   accessOf,
   dates,
@@ -29,8 +29,8 @@ import {
   prefixOf,
   rightOptions,
   untilOption,
-} from './words.js';
-import type { World } from './world.js';
+} from './words.ts';
+import type { World } from './world.ts';
 
 export const users = ({ applied }: Model): string[] => [...applied.users.keys()];
 const freeNames = ({ applied }: Model): string[] => userNames.filter((name) => !applied.users.has(name));

@@ -1,6 +1,6 @@
 // What the words of a step mean.
-import type { Args } from '../operations/operation.js';
-import { type Model, never, type Plan } from './model.js';
+import type { Args } from '../operations/operation.ts';
+import { type Model, never, type Plan } from './model.ts';
 
 /** `-` gives no date. Time passes in steps of two hours, so no date is ever close. */
 export const dates = ['-', '1h', '3h', 'never'] as const;

@@ -4,17 +4,17 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
-import { connectionFlags } from '../../support/etcdctl.js';
-import { execute as runProgram } from '../../support/programs.js';
-import type { LocalSite } from '../local-site.js';
-import { type Engine, memberNames } from '../model.js';
-import type { Administrator } from './administrator.js';
-import { Clients } from './clients.js';
-import type { Clock } from './clock.js';
-import type { Certificate } from './connection.js';
-import { initialModel, type Model, outsider, type Secret, userNames } from './model.js';
-import { writtenAccess } from './plan-file.js';
-import { PortalUsers } from './portal.js';
+import { connectionFlags } from '../../support/etcdctl.ts';
+import { execute as runProgram } from '../../support/programs.ts';
+import type { LocalSite } from '../local-site.ts';
+import { type Engine, memberNames } from '../model.ts';
+import type { Administrator } from './administrator.ts';
+import { Clients } from './clients.ts';
+import type { Clock } from './clock.ts';
+import type { Certificate } from './connection.ts';
+import { initialModel, type Model, outsider, type Secret, userNames } from './model.ts';
+import { writtenAccess } from './plan-file.ts';
+import { PortalUsers } from './portal.ts';
 
 export interface Setup {
   readonly engine: Engine;

@@ -1,9 +1,9 @@
 // Compares the verifications of a command with what real clients can do after it.
-import { Violation } from '../violation.js';
-import { type Client, normalSerial } from './clients.js';
-import type { Report, Verification } from './commands.js';
-import { describeObservation, type Observation } from './observation.js';
-import type { World } from './world.js';
+import { Violation } from '../violation.ts';
+import { type Client, normalSerial } from './clients.ts';
+import type { Report, Verification } from './commands.ts';
+import { describeObservation, type Observation } from './observation.ts';
+import type { World } from './world.ts';
 
 /** What a step has done, and so what its command has to have tried. */
 export interface Effect {

@@ -2,11 +2,11 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.js';
-import { execute, type Output } from '../processes.js';
-import { Violation } from '../violation.js';
-import { thisMachine } from './hand-made.js';
-import type { Setup } from './setup.js';
+import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.ts';
+import { execute, type Output } from '../processes.ts';
+import { Violation } from '../violation.ts';
+import { thisMachine } from './hand-made.ts';
+import type { Setup } from './setup.ts';
 
 /** Files that a user was given once, and keeps for good. */
 export interface Client {

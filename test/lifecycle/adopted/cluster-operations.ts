@@ -1,11 +1,11 @@
 // Adopting the cluster, and enabling its auth.
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Violation } from '../violation.js';
-import { runCommand } from './commands.js';
-import type { HandMadeCluster } from './hand-made.js';
-import { afterAdoption, hasCaKey, type Operation, rarely } from './operation.js';
-import type { World } from './world.js';
+import { Violation } from '../violation.ts';
+import { runCommand } from './commands.ts';
+import type { HandMadeCluster } from './hand-made.ts';
+import { afterAdoption, hasCaKey, type Operation, rarely } from './operation.ts';
+import type { World } from './world.ts';
 
 /** A copy of ca.crt with the root appended, as the hint of `adopt` asks for. */
 async function writeChain({ pki, serverCa, rootCa }: HandMadeCluster): Promise<string> {

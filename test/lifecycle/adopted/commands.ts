@@ -3,12 +3,12 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { hintOf } from '../instructions.js';
-import { lastLines, leavesConnections } from '../operator.js';
-import type { Output } from '../processes.js';
-import { Violation } from '../violation.js';
-import { differences, readStore } from './store.js';
-import type { World } from './world.js';
+import { hintOf } from '../instructions.ts';
+import { lastLines, leavesConnections } from '../operator.ts';
+import type { Output } from '../processes.ts';
+import { Violation } from '../violation.ts';
+import { differences, readStore } from './store.ts';
+import type { World } from './world.ts';
 
 export interface Verification {
   readonly claim: string;

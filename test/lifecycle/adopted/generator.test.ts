@@ -1,9 +1,9 @@
 import test from 'ava';
-import { checkProperty, fc } from '../../support/fast-check.js';
-import { AdoptedArbitrary } from './generator.js';
-import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.js';
-import { possibleSetups, type Setup, wordsOf } from './setup.js';
-import { longSequences, quickSequences } from './written.js';
+import { checkProperty, fc } from '../../support/fast-check.ts';
+import { AdoptedArbitrary } from './generator.ts';
+import { formatSequence, operationNames, parseSequence, type Sequence } from './sequence.ts';
+import { possibleSetups, type Setup, wordsOf } from './setup.ts';
+import { longSequences, quickSequences } from './written.ts';
 
 const random = new AdoptedArbitrary({ length: 12 });
 const sample = (): Promise<Sequence[]> => fc.sample(random, { seed: 1, numRuns: 200 });

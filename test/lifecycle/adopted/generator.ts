@@ -1,7 +1,7 @@
 import { type Random, Value } from 'fast-check';
-import type { Step } from '../sequence.js';
-import { chance, pick, pickWeighted, StepsArbitrary } from '../steps-arbitrary.js';
-import type { RandomOptions } from '../trials.js';
+import type { Step } from '../sequence.ts';
+import { chance, pick, pickWeighted, StepsArbitrary } from '../steps-arbitrary.ts';
+import type { RandomOptions } from '../trials.ts';
 import {
   historyOf,
   type OperationName,
@@ -9,8 +9,8 @@ import {
   operations,
   type Sequence,
   withPossibleSteps,
-} from './sequence.js';
-import { possibleSetups } from './setup.js';
+} from './sequence.ts';
+import { possibleSetups } from './setup.ts';
 
 export class AdoptedArbitrary extends StepsArbitrary<Sequence> {
   readonly #options: RandomOptions<Sequence>;

@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePorts } from '../../support/ports.js';
-import { until } from '../../support/wait.js';
-import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.js';
-import { type CommandLine, execute } from '../processes.js';
-import { Authority, extensions } from './authority.js';
-import { defaultSetup, isPossibleSetup, type Setup } from './setup.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePorts } from '../../support/ports.ts';
+import { until } from '../../support/wait.ts';
+import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.ts';
+import { type CommandLine, execute } from '../processes.ts';
+import { Authority, extensions } from './authority.ts';
+import { defaultSetup, isPossibleSetup, type Setup } from './setup.ts';
 
 export const thisMachine = {
   onAdminMachine: (program: string, ...args: readonly string[]): CommandLine => [program, args],

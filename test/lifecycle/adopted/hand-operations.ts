@@ -1,13 +1,13 @@
 // What the administrator does without Quorate, and what happens to members.
 import { existsSync } from 'node:fs';
 import { copyFile, rm, symlink } from 'node:fs/promises';
-import { execute } from '../processes.js';
-import { Violation } from '../violation.js';
-import { adopt } from './cluster-operations.js';
-import { afterAdoption, type History, type Operation, rarely } from './operation.js';
-import { isPossibleSetup } from './setup.js';
-import { readStore } from './store.js';
-import type { World } from './world.js';
+import { execute } from '../processes.ts';
+import { Violation } from '../violation.ts';
+import { adopt } from './cluster-operations.ts';
+import { afterAdoption, type History, type Operation, rarely } from './operation.ts';
+import { isPossibleSetup } from './setup.ts';
+import { readStore } from './store.ts';
+import type { World } from './world.ts';
 
 const hasOutage = ({ count }: History): boolean => count('down') + count('suspend') > count('resume');
 

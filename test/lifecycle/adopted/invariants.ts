@@ -1,12 +1,12 @@
 // What holds after every step.
-import { etcdctlWithRetries } from '../etcdctl.js';
-import { lastLines } from '../operator.js';
-import { Violation } from '../violation.js';
-import { type Client, prefixesOf } from './clients.js';
-import { withoutHang } from './commands.js';
-import { thisMachine } from './hand-made.js';
-import { describeObservation, type Observation } from './observation.js';
-import type { World } from './world.js';
+import { etcdctlWithRetries } from '../etcdctl.ts';
+import { lastLines } from '../operator.ts';
+import { Violation } from '../violation.ts';
+import { type Client, prefixesOf } from './clients.ts';
+import { withoutHang } from './commands.ts';
+import { thisMachine } from './hand-made.ts';
+import { describeObservation, type Observation } from './observation.ts';
+import type { World } from './world.ts';
 
 /** What the client can write to unless its certificate is revoked. */
 function promisedPrefixes({ store, users, cluster }: World, client: Client): string[] {

@@ -1,5 +1,5 @@
-import { type Access, accessOf, type Client, withoutPassword } from './clients.js';
-import type { Member, World } from './world.js';
+import { type Access, accessOf, type Client, withoutPassword } from './clients.ts';
+import type { Member, World } from './world.ts';
 
 /** What one client can do at one member that responds. */
 export interface Observation extends Access {

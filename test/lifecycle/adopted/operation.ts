@@ -1,7 +1,7 @@
-import type { Args } from '../operations/operation.js';
-import type { Effect } from './claims.js';
-import type { Setup } from './setup.js';
-import type { World } from './world.js';
+import type { Args } from '../operations/operation.ts';
+import type { Effect } from './claims.ts';
+import type { Setup } from './setup.ts';
+import type { World } from './world.ts';
 
 /** What is known before a sequence runs. Whether a command will be refused is not. */
 export interface History {

@@ -1,7 +1,7 @@
-import { requires } from '../../support/required-tools.js';
-import { expectToPass } from '../trials.js';
-import type { WrittenSequence } from '../written.js';
-import { adoptedClusters } from './run.js';
+import { requires } from '../../support/required-tools.ts';
+import { expectToPass } from '../trials.ts';
+import type { WrittenSequence } from '../written.ts';
+import { adoptedClusters } from './run.ts';
 
 export function testWritten(sequences: readonly WrittenSequence[]): void {
   for (const { title, text } of sequences)

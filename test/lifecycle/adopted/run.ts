@@ -1,17 +1,17 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { requireNoneExposed } from '../../support/final-checks/index.js';
-import { findExposedSecrets } from '../../support/final-checks/secrets.js';
-import type { Failure, Result } from '../run.js';
-import { formatStep, type Step } from '../sequence.js';
-import type { Subject } from '../trials.js';
-import { Violation } from '../violation.js';
-import { checkClaims, checkLockout } from './claims.js';
-import { AdoptedArbitrary } from './generator.js';
-import { HandMadeCluster } from './hand-made.js';
-import { checkState } from './invariants.js';
-import { describeObservation, type Observation, observe } from './observation.js';
+import { requireNoneExposed } from '../../support/final-checks/index.ts';
+import { findExposedSecrets } from '../../support/final-checks/secrets.ts';
+import type { Failure, Result } from '../run.ts';
+import { formatStep, type Step } from '../sequence.ts';
+import type { Subject } from '../trials.ts';
+import { Violation } from '../violation.ts';
+import { checkClaims, checkLockout } from './claims.ts';
+import { AdoptedArbitrary } from './generator.ts';
+import { HandMadeCluster } from './hand-made.ts';
+import { checkState } from './invariants.ts';
+import { describeObservation, type Observation, observe } from './observation.ts';
 import {
   formatSequence,
   type OperationName,
@@ -19,8 +19,8 @@ import {
   operations,
   parseSequence,
   type Sequence,
-} from './sequence.js';
-import { World } from './world.js';
+} from './sequence.ts';
+import { World } from './world.ts';
 
 async function runStep(
   world: World,

@@ -1,6 +1,6 @@
-import { requires } from '../../support/required-tools.js';
-import { search } from '../trials.js';
-import { adoptedClusters } from './run.js';
+import { requires } from '../../support/required-tools.ts';
+import { search } from '../trials.ts';
+import { adoptedClusters } from './run.ts';
 
 // The random search on adopted clusters. ../README.md lists its variables.
 

@@ -1,9 +1,9 @@
-import { formatStep, parseSteps, type Step } from '../sequence.js';
-import { clusterOperations } from './cluster-operations.js';
-import { handOperations } from './hand-operations.js';
-import type { History, Operation } from './operation.js';
-import { defaultSetup, possibleSetups, type Setup, wordsOf } from './setup.js';
-import { userOperations } from './user-operations.js';
+import { formatStep, parseSteps, type Step } from '../sequence.ts';
+import { clusterOperations } from './cluster-operations.ts';
+import { handOperations } from './hand-operations.ts';
+import type { History, Operation } from './operation.ts';
+import { defaultSetup, possibleSetups, type Setup, wordsOf } from './setup.ts';
+import { userOperations } from './user-operations.ts';
 
 const table = { ...clusterOperations, ...userOperations, ...handOperations };
 

@@ -1,6 +1,6 @@
-import { describeResponse, etcdctlWithRetries } from '../etcdctl.js';
-import { Violation } from '../violation.js';
-import { type HandMadeCluster, thisMachine } from './hand-made.js';
+import { describeResponse, etcdctlWithRetries } from '../etcdctl.ts';
+import { Violation } from '../violation.ts';
+import { type HandMadeCluster, thisMachine } from './hand-made.ts';
 
 /** The store's access rules, in etcdctl's words. */
 export interface Store {

@@ -1,13 +1,13 @@
 // Giving and ending access.
-import { describeResponse, etcdctlWithRetries } from '../etcdctl.js';
-import type { Args } from '../operations/operation.js';
-import { Violation } from '../violation.js';
-import type { Effect } from './claims.js';
-import { type Client, sharedPrefix } from './clients.js';
-import { type Expectation, runCommand } from './commands.js';
-import { thisMachine } from './hand-made.js';
-import { afterAdoption, type History, hasCaKey, type Operation, rarely } from './operation.js';
-import type { World } from './world.js';
+import { describeResponse, etcdctlWithRetries } from '../etcdctl.ts';
+import type { Args } from '../operations/operation.ts';
+import { Violation } from '../violation.ts';
+import type { Effect } from './claims.ts';
+import { type Client, sharedPrefix } from './clients.ts';
+import { type Expectation, runCommand } from './commands.ts';
+import { thisMachine } from './hand-made.ts';
+import { afterAdoption, type History, hasCaKey, type Operation, rarely } from './operation.ts';
+import type { World } from './world.ts';
 
 /** `app` is also the name of the existing client. */
 const names = ['ann', 'bob', 'app'];

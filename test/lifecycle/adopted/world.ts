@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { main, runHere } from '../../support/quorate.js';
-import type { Credentials } from '../etcdctl.js';
-import { Operator } from '../operator.js';
-import { copyFolder } from '../processes.js';
-import { type Client, revokedIn, serialOf } from './clients.js';
-import { type HandMadeCluster, thisMachine } from './hand-made.js';
-import { readStore, type Store } from './store.js';
+import { main, runHere } from '../../support/quorate.ts';
+import type { Credentials } from '../etcdctl.ts';
+import { Operator } from '../operator.ts';
+import { copyFolder } from '../processes.ts';
+import { type Client, revokedIn, serialOf } from './clients.ts';
+import { type HandMadeCluster, thisMachine } from './hand-made.ts';
+import { readStore, type Store } from './store.ts';
 
 export interface Member {
   readonly name: string;

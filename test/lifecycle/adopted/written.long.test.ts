@@ -1,4 +1,4 @@
-import { testWritten } from './replay.js';
-import { longSequences } from './written.js';
+import { testWritten } from './replay.ts';
+import { longSequences } from './written.ts';
 
 testWritten(longSequences);

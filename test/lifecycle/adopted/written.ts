@@ -1,4 +1,4 @@
-import type { WrittenSequence } from '../written.js';
+import type { WrittenSequence } from '../written.ts';
 
 /** Those that CI runs. */
 export const quickSequences: readonly WrittenSequence[] = [

@@ -4,13 +4,13 @@ import { copyFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { readTextIfPresent } from '#pki';
-import { type Admin, adminIn, programOf, withCommandHost } from '../../servers/quorate.js';
-import { bootServers, type Server, type Servers } from '../../servers/servers.js';
-import { clientOf } from '../../servers/site.js';
-import { engineText } from '../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../support/folders.js';
-import type { Engine } from '../model.js';
-import { Violation } from '../violation.js';
+import { type Admin, adminIn, programOf, withCommandHost } from '../../servers/quorate.ts';
+import { bootServers, type Server, type Servers } from '../../servers/servers.ts';
+import { clientOf } from '../../servers/site.ts';
+import { engineText } from '../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import type { Engine } from '../model.ts';
+import { Violation } from '../violation.ts';
 
 export interface Setup {
   readonly engine: Engine;

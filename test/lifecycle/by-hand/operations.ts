@@ -1,9 +1,9 @@
 // What an administrator forgets, or does by hand on a host.
 
-import { writeNodeMirror } from '../../wizard/members/packaging/node-mirror.js';
-import { Violation } from '../violation.js';
-import type { Host, Hosts, Setup } from './hosts.js';
-import { patchedNodeVersion, untilHealthy } from './reality.js';
+import { writeNodeMirror } from '../../wizard/members/packaging/node-mirror.ts';
+import { Violation } from '../violation.ts';
+import type { Host, Hosts, Setup } from './hosts.ts';
+import { patchedNodeVersion, untilHealthy } from './reality.ts';
 
 export interface Operation {
   /** The arguments that follow the member, if the step has one. */

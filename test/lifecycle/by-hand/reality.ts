@@ -1,11 +1,11 @@
 // What really runs, according to etcdctl, systemd and /proc.
 
 import pRetry from 'p-retry';
-import { defaultNodeMajor } from '../../../wizard/members/packaging/node-versions.js';
-import { kitIn, runEtcdctl } from '../../support/etcdctl.js';
-import { execute } from '../../support/programs.js';
-import { Violation } from '../violation.js';
-import type { Host, Hosts } from './hosts.js';
+import { defaultNodeMajor } from '../../../wizard/members/packaging/node-versions.ts';
+import { kitIn, runEtcdctl } from '../../support/etcdctl.ts';
+import { execute } from '../../support/programs.ts';
+import { Violation } from '../violation.ts';
+import type { Host, Hosts } from './hosts.ts';
 
 const succeeds = ({ network }: Hosts, program: string, ...args: readonly string[]): Promise<boolean> =>
   execute(...network.admin(program, ...args)).then(

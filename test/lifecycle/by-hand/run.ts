@@ -1,10 +1,10 @@
 import type { ExecutionContext } from 'ava';
-import type { Result as SequenceResult } from '../run.js';
-import { formatStep } from '../sequence.js';
-import type { Subject } from '../trials.js';
-import { Violation } from '../violation.js';
-import { Hosts, type Result } from './hosts.js';
-import { type OperationName, operationNames, operations } from './operations.js';
+import type { Result as SequenceResult } from '../run.ts';
+import { formatStep } from '../sequence.ts';
+import type { Subject } from '../trials.ts';
+import { Violation } from '../violation.ts';
+import { Hosts, type Result } from './hosts.ts';
+import { type OperationName, operationNames, operations } from './operations.ts';
 import {
   acceptsLeaver,
   portalResponds,
@@ -13,8 +13,8 @@ import {
   stoppedMembers,
   untilHealthy,
   wrongSettings,
-} from './reality.js';
-import { ByHandArbitrary, formatSequence, parseSequence, type Sequence } from './sequence.js';
+} from './reality.ts';
+import { ByHandArbitrary, formatSequence, parseSequence, type Sequence } from './sequence.ts';
 
 const saysMatch = ({ output }: Result): boolean => /matches its plan/.test(output);
 

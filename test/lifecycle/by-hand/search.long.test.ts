@@ -1,6 +1,6 @@
-import { onServers } from '../../servers/servers.js';
-import { search } from '../trials.js';
-import { hostsChangedByHand } from './run.js';
+import { onServers } from '../../servers/servers.ts';
+import { search } from '../trials.ts';
+import { hostsChangedByHand } from './run.ts';
 
 // The random search with copied files and work by hand. ../README.md lists its variables.
 

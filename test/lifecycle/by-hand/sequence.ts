@@ -1,9 +1,9 @@
 import { type Random, Value } from 'fast-check';
-import { formatStep, parseSteps, type Step } from '../sequence.js';
-import { chance, pick, StepsArbitrary } from '../steps-arbitrary.js';
-import type { RandomOptions } from '../trials.js';
-import type { Setup } from './hosts.js';
-import { type OperationName, operationNames, operations } from './operations.js';
+import { formatStep, parseSteps, type Step } from '../sequence.ts';
+import { chance, pick, StepsArbitrary } from '../steps-arbitrary.ts';
+import type { RandomOptions } from '../trials.ts';
+import type { Setup } from './hosts.ts';
+import { type OperationName, operationNames, operations } from './operations.ts';
 
 export interface Sequence {
   readonly setup: Setup;

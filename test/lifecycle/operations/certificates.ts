@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { CompanyPki } from '../../support/company-pki.js';
-import { serialsToRevoke } from '../instructions.js';
-import { hasCommands, usersWhere, withUser } from '../model.js';
-import { Violation } from '../violation.js';
-import { combine, type Operation, when } from './operation.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { serialsToRevoke } from '../instructions.ts';
+import { hasCommands, usersWhere, withUser } from '../model.ts';
+import { Violation } from '../violation.ts';
+import { combine, type Operation, when } from './operation.ts';
 
 export const certificateOperations = {
   /** Renews all certificates, those of a member, or a user's with a new key. */

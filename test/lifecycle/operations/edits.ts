@@ -2,17 +2,17 @@
 
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { checkConvergence, checkNoSecondCluster } from '../convergence.js';
-import { expectUnchanged } from '../footprint.js';
-import { hintOf } from '../instructions.js';
-import { hasCommands } from '../model.js';
-import type { EditablePlan } from '../operator.js';
-import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.js';
-import { deployEditsArgs } from '../site.js';
-import { Violation } from '../violation.js';
-import type { World } from '../world.js';
-import { type Args, combine, type Operation, unchanged, when } from './operation.js';
-import { inPlan } from './users.js';
+import { checkConvergence, checkNoSecondCluster } from '../convergence.ts';
+import { expectUnchanged } from '../footprint.ts';
+import { hintOf } from '../instructions.ts';
+import { hasCommands } from '../model.ts';
+import type { EditablePlan } from '../operator.ts';
+import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.ts';
+import { deployEditsArgs } from '../site.ts';
+import { Violation } from '../violation.ts';
+import type { World } from '../world.ts';
+import { type Args, combine, type Operation, unchanged, when } from './operation.ts';
+import { inPlan } from './users.ts';
 
 const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
 

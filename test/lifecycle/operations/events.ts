@@ -1,10 +1,10 @@
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { checkRestart } from '../invariants.js';
-import type { Model } from '../model.js';
-import { copyFolder } from '../processes.js';
-import type { World } from '../world.js';
-import { always, combine, type Operation, unchanged, when } from './operation.js';
+import { checkRestart } from '../invariants.ts';
+import type { Model } from '../model.ts';
+import { copyFolder } from '../processes.ts';
+import type { World } from '../world.ts';
+import { always, combine, type Operation, unchanged, when } from './operation.ts';
 
 /** Members whose loss leaves a quorum. */
 const expendable = ({ members }: Model) => when(Object.keys(members).length >= 3, combine(Object.keys(members)));

@@ -1,13 +1,13 @@
 // Commands for roles, grants, requests and devices. The previous release has none of them.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { hasCommands, type Model, portalRoles, type Role, rolesOf, usersWhere, withUser } from '../model.js';
-import { execute } from '../processes.js';
-import { deployEditsArgs } from '../site.js';
-import { Violation } from '../violation.js';
-import type { World } from '../world.js';
-import { combine, type Operation, when } from './operation.js';
-import { freeNames } from './users.js';
+import { hasCommands, type Model, portalRoles, type Role, rolesOf, usersWhere, withUser } from '../model.ts';
+import { execute } from '../processes.ts';
+import { deployEditsArgs } from '../site.ts';
+import { Violation } from '../violation.ts';
+import type { World } from '../world.ts';
+import { combine, type Operation, when } from './operation.ts';
+import { freeNames } from './users.ts';
 
 const withDevices = (model: Model): string[] =>
   usersWhere(model, (user) => user.invited && !user.revoked && user.owner !== 'sso');

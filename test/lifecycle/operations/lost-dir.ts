@@ -4,10 +4,10 @@
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
-import { hostsWithoutMember, type Model, usersWhere, without, withUser } from '../model.js';
-import { copyFolder } from '../processes.js';
-import type { World } from '../world.js';
-import { combine, type Operation, when } from './operation.js';
+import { hostsWithoutMember, type Model, usersWhere, without, withUser } from '../model.ts';
+import { copyFolder } from '../processes.ts';
+import type { World } from '../world.ts';
+import { combine, type Operation, when } from './operation.ts';
 
 /** Users of the plan get a certificate of the new CA, also those whose old one was revoked. */
 const withNewCa = (model: Model): Model => ({

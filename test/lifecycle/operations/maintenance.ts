@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expectUnchanged } from '../footprint.js';
-import { checkRequestLimit } from '../invariants.js';
-import { Violation } from '../violation.js';
-import type { World } from '../world.js';
-import { always, combine, type Operation, unchanged, when } from './operation.js';
+import { expectUnchanged } from '../footprint.ts';
+import { checkRequestLimit } from '../invariants.ts';
+import { Violation } from '../violation.ts';
+import type { World } from '../world.ts';
+import { always, combine, type Operation, unchanged, when } from './operation.ts';
 
 /** Follows docs/how-to/upgrading.md. */
 async function upgrade(world: World): Promise<void> {

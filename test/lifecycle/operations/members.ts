@@ -1,5 +1,5 @@
-import { type Model, memberNames, spareHost, without } from '../model.js';
-import { combine, type Operation, when } from './operation.js';
+import { type Model, memberNames, spareHost, without } from '../model.ts';
+import { combine, type Operation, when } from './operation.ts';
 
 const names = (model: Model): string[] => Object.keys(model.members);
 

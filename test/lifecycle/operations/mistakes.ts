@@ -3,9 +3,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { bystander, hasCommands, spareHost, usersWhere } from '../model.js';
-import type { World } from '../world.js';
-import { type Args, combine, type Operation, unchanged, when } from './operation.js';
+import { bystander, hasCommands, spareHost, usersWhere } from '../model.ts';
+import type { World } from '../world.ts';
+import { type Args, combine, type Operation, unchanged, when } from './operation.ts';
 
 /** Runs a command until its Nth side effect, and then the opposite one, which may find nothing to undo. */
 async function abandon({ operator }: World, sideEffects: number, command: Args, opposite: Args): Promise<void> {

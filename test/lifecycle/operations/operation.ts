@@ -1,6 +1,6 @@
-import type { Model } from '../model.js';
-import type { SiteKind } from '../site.js';
-import type { World } from '../world.js';
+import type { Model } from '../model.ts';
+import type { SiteKind } from '../site.ts';
+import type { World } from '../world.ts';
 
 export type Args = readonly string[];
 

@@ -2,13 +2,13 @@
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { credentialsOf, type Kit } from '../clients.js';
-import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.js';
-import { type Model, type Role, rolesOf, usersWhere, withUser } from '../model.js';
-import { Violation } from '../violation.js';
-import type { World } from '../world.js';
-import { combine, type Operation, when } from './operation.js';
-import { freeNames } from './users.js';
+import { credentialsOf, type Kit } from '../clients.ts';
+import { type Credentials, describeResponse, etcdctlWithRetries } from '../etcdctl.ts';
+import { type Model, type Role, rolesOf, usersWhere, withUser } from '../model.ts';
+import { Violation } from '../violation.ts';
+import type { World } from '../world.ts';
+import { combine, type Operation, when } from './operation.ts';
+import { freeNames } from './users.ts';
 
 const isCurrent = (model: Model): boolean => model.version === 'current';
 

@@ -1,8 +1,8 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { hasCommands, type Model } from '../model.js';
-import type { World } from '../world.js';
-import { type Args, combine, type Operation, unchanged, when } from './operation.js';
+import { hasCommands, type Model } from '../model.ts';
+import type { World } from '../world.ts';
+import { type Args, combine, type Operation, unchanged, when } from './operation.ts';
 
 const scope = ['membership', 'version', 'settings'] as const;
 

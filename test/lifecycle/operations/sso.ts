@@ -1,9 +1,9 @@
 // Users of single sign-on. The OIDC provider runs in the test's process, which servers can't reach.
 
-import type { Kit } from '../clients.js';
-import { type Model, portalRoles, type Role, usersWhere, without, withUser } from '../model.js';
-import { combine, type Operation, when } from './operation.js';
-import { freeNames } from './users.js';
+import type { Kit } from '../clients.ts';
+import { type Model, portalRoles, type Role, usersWhere, without, withUser } from '../model.ts';
+import { combine, type Operation, when } from './operation.ts';
+import { freeNames } from './users.ts';
 
 const signedIn = (model: Model): string[] => usersWhere(model, (user) => user.owner === 'sso');
 const common = { weight: 6, duringOutage: 'takes-effect', site: 'local', isEvent: true } as const;

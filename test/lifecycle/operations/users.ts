@@ -1,7 +1,7 @@
-import { hasCommands, type Model, type Role, rolesOf, userNames, usersWhere, without, withUser } from '../model.js';
-import { deployEditsArgs } from '../site.js';
-import type { World } from '../world.js';
-import { combine, type Operation, when } from './operation.js';
+import { hasCommands, type Model, type Role, rolesOf, userNames, usersWhere, without, withUser } from '../model.ts';
+import { deployEditsArgs } from '../site.ts';
+import type { World } from '../world.ts';
+import { combine, type Operation, when } from './operation.ts';
 
 export const inPlan = (model: Model): string[] => usersWhere(model, (user) => user.owner === undefined);
 

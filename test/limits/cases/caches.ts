@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { SignJWT } from 'jose';
-import { authMethods, kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
-import { sized } from '../../support/size.js';
-import { until } from '../../support/wait.js';
-import type { Client, Outcome } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { fill, inBatches, numberedKey, numberedKeys, times, transact } from '../loads.js';
-import type { Scene } from '../scene.js';
+import { authMethods, kvMethods, leaseMethods } from '../../../cluster/wire/services.ts';
+import { sized } from '../../support/size.ts';
+import { until } from '../../support/wait.ts';
+import type { Client, Outcome } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { fill, inBatches, numberedKey, numberedKeys, times, transact } from '../loads.ts';
+import type { Scene } from '../scene.ts';
 
 const secret = 's'.repeat(32);
 /** After the changes of `enableAuth`. */

@@ -1,11 +1,11 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { frame, preface } from '../../support/raw-http2.js';
-import { sized } from '../../support/size.js';
-import type { Outcome } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.js';
-import { whileSuspended } from '../members.js';
-import type { Scene } from '../scene.js';
+import { frame, preface } from '../../support/raw-http2.ts';
+import { sized } from '../../support/size.ts';
+import type { Outcome } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { atOnce, inBatches, kibibyte, sendAndWait, spread, watchThroughGateway } from '../loads.ts';
+import { whileSuspended } from '../members.ts';
+import type { Scene } from '../scene.ts';
 
 const unfinishedGet = 'GET /version HTTP/1.1\r\nHost: localhost\r\n';
 

@@ -1,10 +1,10 @@
-import { kvMethods, leaseMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/wait.js';
-import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { atOnce, inBatches, mebibyte, spread, times } from '../loads.js';
-import { type Member, whileSuspended } from '../members.js';
-import type { Scene } from '../scene.js';
+import { kvMethods, leaseMethods } from '../../../cluster/wire/services.ts';
+import { until } from '../../support/wait.ts';
+import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { atOnce, inBatches, mebibyte, spread, times } from '../loads.ts';
+import { type Member, whileSuspended } from '../members.ts';
+import type { Scene } from '../scene.ts';
 
 const key = Buffer.from('k');
 const overloaded = /too many requests|request timed out|leader changed|no leader/;

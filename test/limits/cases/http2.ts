@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.js';
-import { callFrames, frame, opening } from '../../support/raw-http2.js';
-import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, times } from '../loads.js';
-import type { Scene } from '../scene.js';
+import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.ts';
+import { callFrames, frame, opening } from '../../support/raw-http2.ts';
+import { type Client, encode, type Outcome, outcomeOf } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, times } from '../loads.ts';
+import type { Scene } from '../scene.ts';
 
 const frequentChecks = ['--grpc-keepalive-timeout=1s'];
 const unknownMethod = { ...kvMethods.put, path: '/etcdserverpb.KV/Unknown' };

@@ -5,11 +5,11 @@ import {
   leaseMethods,
   lockMethods,
   maintenanceMethods,
-} from '../../../cluster/wire/services.js';
-import { type Client, encode, type Outcome, outcomeOf } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread, times } from '../loads.js';
-import type { Scene } from '../scene.js';
+} from '../../../cluster/wire/services.ts';
+import { type Client, encode, type Outcome, outcomeOf } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread, times } from '../loads.ts';
+import type { Scene } from '../scene.ts';
 
 const { DEACTIVATE } = etcdserverpb.AlarmRequest.AlarmAction;
 

@@ -1,10 +1,10 @@
 import type { ClientHttp2Stream } from 'node:http2';
 import { setTimeout as delay } from 'node:timers/promises';
-import { kvMethods, watchMethods } from '../../../cluster/wire/services.js';
-import { until } from '../../support/wait.js';
-import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.js';
-import type { LimitCase } from '../limit-case.js';
-import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread } from '../loads.js';
+import { kvMethods, watchMethods } from '../../../cluster/wire/services.ts';
+import { until } from '../../support/wait.ts';
+import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.ts';
+import type { LimitCase } from '../limit-case.ts';
+import { atOnce, fill, inBatches, kibibyte, mebibyte, numberedKey, numberedKeys, spread } from '../loads.ts';
 
 const firstKey = { key: numberedKey(0) };
 const stalled = /closed a connection that does not read/;

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { versionOfEtcd } from '../flawed-etcd.js';
-import type { Ended } from '../quorate.js';
+import { versionOfEtcd } from '../flawed-etcd.ts';
+import type { Ended } from '../quorate.ts';
 
 /** Runs a command on the journey's DIR. */
 export type RunCommand = (args: readonly string[]) => Promise<Ended>;

@@ -3,8 +3,8 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findWrongCertificates } from './certificates.js';
-import { findDoctorErrors, type RunCommand } from './doctor.js';
+import { findWrongCertificates } from './certificates.ts';
+import { findDoctorErrors, type RunCommand } from './doctor.ts';
 
 /** A test, or a fixture that several tests share. */
 export interface Journey {

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { type DeniedRequest, mergeMembers } from '../../../wizard/access/denied.js';
+import { type DeniedRequest, mergeMembers } from '../../../wizard/access/denied.ts';
 
 const denied = (member: string, user: string, time: string, count: number): DeniedRequest => ({
   member,

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { readAccess } from '../../../wizard/access/live.js';
-import { rootClient } from '../../support/local-cluster.js';
-import { prepared } from '../../support/prepared-cluster.js';
+import { readAccess } from '../../../wizard/access/live.ts';
+import { rootClient } from '../../support/local-cluster.ts';
+import { prepared } from '../../support/prepared-cluster.ts';
 
 test('users and roles that were read before are reused only at the same auth revision', async (t) => {
   const { cluster, runOk } = await prepared(t, { engine: 'included' });

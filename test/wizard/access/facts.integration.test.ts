@@ -2,16 +2,16 @@
 
 import { mkdirSync, readFileSync } from 'node:fs';
 import test from 'ava';
-import { byName } from '../../../wizard/access/desired/facts.js';
-import { resolveUser } from '../../../wizard/access/desired/user.js';
-import { openDirSite } from '../../../wizard/access/dir-site.js';
-import type { AccessEvent } from '../../../wizard/access/history/events.js';
-import { summarizeHistory } from '../../../wizard/access/history/log.js';
-import { journalFolderIn } from '../../../wizard/access/records/journal.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { plannedCluster, rootClient } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { byName } from '../../../wizard/access/desired/facts.ts';
+import { resolveUser } from '../../../wizard/access/desired/user.ts';
+import { openDirSite } from '../../../wizard/access/dir-site.ts';
+import type { AccessEvent } from '../../../wizard/access/history/events.ts';
+import { summarizeHistory } from '../../../wizard/access/history/log.ts';
+import { journalFolderIn } from '../../../wizard/access/records/journal.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { plannedCluster, rootClient } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 test("a reused name does not inherit the former user's roles, even if the log lacks the removal", (t) => {
   const approval = (role: string, at: string): AccessEvent[] =>

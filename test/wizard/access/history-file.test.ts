@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { HistoryFile } from '../../../wizard/access/history/file.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { HistoryFile } from '../../../wizard/access/history/file.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 const eventOf = (id: string, day: number) => ({
   id,

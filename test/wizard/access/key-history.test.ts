@@ -1,7 +1,7 @@
 import test from 'ava';
 import { intervalOf } from '#cluster';
-import type { AccessEvent } from '../../../wizard/access/history/events.js';
-import { keyAccessFromHistory } from '../../../wizard/access/history/permissions.js';
+import type { AccessEvent } from '../../../wizard/access/history/events.ts';
+import { keyAccessFromHistory } from '../../../wizard/access/history/permissions.ts';
 
 const day = (number: number): string => `2026-01-0${number}T00:00:00.000Z`;
 

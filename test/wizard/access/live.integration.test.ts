@@ -1,9 +1,9 @@
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { bothEngines, testEngine } from '../../support/engines.js';
-import { asUser, etcdctlFor } from '../../support/etcdctl.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { bothEngines, testEngine } from '../../support/engines.ts';
+import { asUser, etcdctlFor } from '../../support/etcdctl.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const engine = testEngine();
 

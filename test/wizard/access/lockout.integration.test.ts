@@ -1,12 +1,12 @@
 import { mkdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isAllowed, kitIn } from '../../support/etcdctl.js';
-import { succeed } from '../../support/filled-clusters.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { handMadeEtcd } from '../../support/hand-made-etcd.js';
-import { execute } from '../../support/programs.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { isAllowed, kitIn } from '../../support/etcdctl.ts';
+import { succeed } from '../../support/filled-clusters.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { handMadeEtcd } from '../../support/hand-made-etcd.ts';
+import { execute } from '../../support/programs.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 /** Issues `file`.crt and `file`.key with the CA in `folder`. */
 async function issue(folder: string, commonName: string, file: string): Promise<void> {

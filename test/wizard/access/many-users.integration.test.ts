@@ -1,11 +1,11 @@
 import test from 'ava';
 import { parse, stringify } from 'yaml';
-import { silentReporter } from '../../../wizard/dir/session.js';
-import { listChanges } from '../../../wizard/operations/apply/changes.js';
-import { observeHealth } from '../../../wizard/operations/health/observe.js';
-import { prepared } from '../../support/prepared-cluster.js';
-import { testWorkspace } from '../../support/workspace.js';
-import { readPlan } from '../decisions/fixtures.js';
+import { silentReporter } from '../../../wizard/dir/session.ts';
+import { listChanges } from '../../../wizard/operations/apply/changes.ts';
+import { observeHealth } from '../../../wizard/operations/health/observe.ts';
+import { prepared } from '../../support/prepared-cluster.ts';
+import { testWorkspace } from '../../support/workspace.ts';
+import { readPlan } from '../decisions/fixtures.ts';
 
 const count = 200;
 

@@ -1,8 +1,8 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { appliedCluster, rootClient } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const follows = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });

@@ -1,11 +1,11 @@
 import test from 'ava';
-import { testEngine } from '../../support/engines.js';
-import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.js';
-import { discardData, succeed } from '../../support/filled-clusters.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { recordPlan } from '../../support/record.js';
-import { requires } from '../../support/required-tools.js';
-import { writeState } from '../../support/state.js';
+import { testEngine } from '../../support/engines.ts';
+import { etcdctlAs, isAllowed, kitFlags } from '../../support/etcdctl.ts';
+import { discardData, succeed } from '../../support/filled-clusters.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { recordPlan } from '../../support/record.ts';
+import { requires } from '../../support/required-tools.ts';
+import { writeState } from '../../support/state.ts';
 
 const engine = testEngine();
 

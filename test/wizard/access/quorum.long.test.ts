@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { eventually } from '../../support/wait.js';
+import { appliedCluster, rootClient } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { eventually } from '../../support/wait.ts';
 
 /** Enough that a busy machine has steps left after both interruptions. */
 const many = 300;

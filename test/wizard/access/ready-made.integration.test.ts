@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { etcdctlAs } from '../../support/etcdctl.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { etcdctlAs } from '../../support/etcdctl.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 /** The example in the documentation. */
 const example = /### Users for backups and monitoring\n\n```yaml\n(.*?)```/s.exec(
-  readFileSync(new URL('../../../../docs/reference/plan-file.md', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../../docs/reference/plan-file.md', import.meta.url), 'utf8'),
 )?.[1];
 
 const mayDo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { formatAccessSteps } from '../../../wizard/access/step-lines.js';
-import { planRoleSteps } from '../../../wizard/access/steps.js';
-import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.js';
+import { formatAccessSteps } from '../../../wizard/access/step-lines.ts';
+import { planRoleSteps } from '../../../wizard/access/steps.ts';
+import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.ts';
 
 const prefix = (access: Permission['access'], text: string): Permission => fromPlanPermission({ access, prefix: text });
 

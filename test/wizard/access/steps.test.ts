@@ -1,21 +1,21 @@
 import test from 'ava';
-import { desiredAccess as decide } from '../../../wizard/access/desired/desired.js';
-import { declarationOnly } from '../../../wizard/access/desired/facts.js';
+import { desiredAccess as decide } from '../../../wizard/access/desired/desired.ts';
+import { declarationOnly } from '../../../wizard/access/desired/facts.ts';
 import {
   type AccessPhase,
   type AccessStep,
   flattenPhases,
   orderSteps,
   planUserSteps,
-} from '../../../wizard/access/steps.js';
-import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.js';
+} from '../../../wizard/access/steps.ts';
+import { effectiveUserPermissions, type UsersAndRoles } from '../../../wizard/access/users-and-roles.ts';
 import {
   arePermissionsEqual,
   coversPermissions,
   type Permission,
   unionPermissions,
-} from '../../../wizard/members/client/permissions.js';
-import { fc } from '../../support/fast-check.js';
+} from '../../../wizard/members/client/permissions.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const keys = ['a', 'b', 'c', 'd'];
 const kind = fc.constantFrom('read', 'write', 'readwrite' as const);

@@ -1,9 +1,9 @@
-import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
-import { silentReporter, withSay } from '../../../wizard/dir/session.js';
-import { samplePlan } from '../../support/plans.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { applyArtifacts } from '../../../wizard/artifacts/apply.ts';
+import { silentReporter, withSay } from '../../../wizard/dir/session.ts';
+import { samplePlan } from '../../support/plans.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
-// One run of apply as a process of its own, which kills itself at its n-th step: apply-once.js DIR [STEPS].
+// One run of apply as a process of its own, which kills itself at its n-th step: apply-once.ts DIR [STEPS].
 
 const [, , dir = '', steps] = process.argv;
 let seen = 0;

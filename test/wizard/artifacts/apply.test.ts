@@ -13,15 +13,15 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
-import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { validatePassword } from '../../../wizard/dir/passwords.js';
-import { silentReporter, withSay } from '../../../wizard/dir/session.js';
-import { parsePlan } from '../../../wizard/plan/parse.js';
-import type { Plan } from '../../../wizard/plan/plan.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.js';
-import { samplePlan } from '../../support/plans.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { validatePassword } from '../../../wizard/dir/passwords.ts';
+import { silentReporter, withSay } from '../../../wizard/dir/session.ts';
+import { parsePlan } from '../../../wizard/plan/parse.ts';
+import type { Plan } from '../../../wizard/plan/plan.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { filesBelow, keysBelow, temporaryFolder } from '../../support/folders.ts';
+import { samplePlan } from '../../support/plans.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 interface Session {
   readonly dir: string;

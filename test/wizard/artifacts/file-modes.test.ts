@@ -3,8 +3,8 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { filesBelow, temporaryFolder } from '../../support/folders.js';
-import { createPlan, writeDir } from '../decisions/fixtures.js';
+import { filesBelow, temporaryFolder } from '../../support/folders.ts';
+import { createPlan, writeDir } from '../decisions/fixtures.ts';
 
 const publicFiles: readonly RegExp[] = [
   /\.(crt|crl|der)$/,

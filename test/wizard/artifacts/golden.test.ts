@@ -1,14 +1,14 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { desiredArtifacts } from '../../../wizard/artifacts/desired.js';
-import { type Artifact, artifactTitle } from '../../../wizard/artifacts/kinds.js';
-import { engineNames, runModes } from '../../../wizard/plan/values.js';
-import { version } from '../../../wizard/version.js';
-import { samplePlan } from '../../support/plans.js';
+import { desiredArtifacts } from '../../../wizard/artifacts/desired.ts';
+import { type Artifact, artifactTitle } from '../../../wizard/artifacts/kinds.ts';
+import { engineNames, runModes } from '../../../wizard/plan/values.ts';
+import { version } from '../../../wizard/version.ts';
+import { samplePlan } from '../../support/plans.ts';
 
 // All artifacts of a plan as one text: npm run test:update writes them again, to be read in the diff.
 
-const folder = new URL('../../../../test/golden/wizard/', import.meta.url);
+const folder = new URL('../../golden/wizard/', import.meta.url);
 
 const content = (artifact: Artifact): string => {
   switch (artifact.kind) {

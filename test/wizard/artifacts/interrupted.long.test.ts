@@ -4,13 +4,13 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { filesBelow, keysBelow, serialsIn, temporaryFolder } from '../../support/folders.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { samplePlan } from '../../support/plans.js';
-import { requires } from '../../support/required-tools.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { filesBelow, keysBelow, serialsIn, temporaryFolder } from '../../support/folders.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { samplePlan } from '../../support/plans.ts';
+import { requires } from '../../support/required-tools.ts';
 
-const script = fileURLToPath(new URL('apply-once.js', import.meta.url));
+const script = fileURLToPath(new URL('apply-once.ts', import.meta.url));
 
 interface Run {
   /** null: killed. */

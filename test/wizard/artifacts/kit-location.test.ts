@@ -3,12 +3,12 @@ import { cpSync, mkdirSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import test from 'ava';
 import { kitEnvironment } from '#templates';
-import { kitCheck, removeKitLookup } from '../../../wizard/artifacts/kit-location.js';
-import { addRelocation } from '../../../wizard/artifacts/kit-relocation.js';
-import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { kitCheck, removeKitLookup } from '../../../wizard/artifacts/kit-location.ts';
+import { addRelocation } from '../../../wizard/artifacts/kit-relocation.ts';
+import { packedKitFolderName } from '../../../wizard/operations/portal/kit-name.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const settings = kitEnvironment({
   user: 'ann',

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { kitReadmeArtifact } from '../../../wizard/artifacts/kit.js';
-import type { PlanPermission } from '../../../wizard/plan/permissions.js';
-import { samplePlan } from '../../support/plans.js';
+import { kitReadmeArtifact } from '../../../wizard/artifacts/kit.ts';
+import type { PlanPermission } from '../../../wizard/plan/permissions.ts';
+import { samplePlan } from '../../support/plans.ts';
 
 function readmeWith(permissions: PlanPermission[]): unknown {
   const user = { name: 'bob', roles: ['team'], password: false };

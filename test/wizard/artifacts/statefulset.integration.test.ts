@@ -6,13 +6,13 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { parse, parseAllDocuments } from 'yaml';
-import { runtimeFor } from '../../../wizard/members/runtime/runtimes.js';
-import { podFaults, volumeWarnings } from '../../../wizard/members/runtime/statefulset/findings.js';
-import { requireRemovablePod } from '../../../wizard/plan/kubernetes-checks.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { testEngine } from '../../support/engines.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
+import { runtimeFor } from '../../../wizard/members/runtime/runtimes.ts';
+import { podFaults, volumeWarnings } from '../../../wizard/members/runtime/statefulset/findings.ts';
+import { requireRemovablePod } from '../../../wizard/plan/kubernetes-checks.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { testEngine } from '../../support/engines.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere } from '../../support/quorate.ts';
 
 const pods = [0, 1, 2].map((at) => `{ name: demo-${at}, host: demo-${at}.demo.store.svc }`).join(', ');
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { textDiff } from '../../../wizard/artifacts/text-diff.js';
+import { textDiff } from '../../../wizard/artifacts/text-diff.ts';
 
 test('a diff has one line of context, and is empty for equal texts', (t) => {
   t.deepEqual(textDiff('a\nb\nc\nd\ne\n', 'a\nb\nC\nd\ne\n'), ['@@ -2,3 +2,3 @@', ' b', '-c', '+C', ' d']);

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { sign, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readCertificateFields } from '../../../pki/x509/fields.js';
+import { readCertificateFields } from '../../../pki/x509/fields.ts';
 
 const keyOptions = {
   rsa: '-algorithm RSA -pkeyopt rsa_keygen_bits:2048',

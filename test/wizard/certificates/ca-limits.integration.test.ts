@@ -4,11 +4,11 @@ import { X509Certificate } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { CompanyPki } from '../../support/company-pki.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { exits } from '../../support/kit-copies.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const { test } = requires('openssl');
 

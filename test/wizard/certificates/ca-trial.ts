@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../../wizard/plan/plan.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { createHierarchy, type Hierarchy } from './ca-hierarchy.js';
+import type { EngineName } from '../../../wizard/plan/plan.ts';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { createHierarchy, type Hierarchy } from './ca-hierarchy.ts';
 
 /** Starts a member under this CA. etcdctl must be able to write with a kit, until that is revoked. */
 export async function runUnderCa(t: ExecutionContext, hierarchy: Hierarchy, engine: EngineName): Promise<void> {

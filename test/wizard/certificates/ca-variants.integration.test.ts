@@ -1,14 +1,14 @@
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { engineOfRow } from '../../support/engines.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { createHierarchy, signRequest } from './ca-hierarchy.js';
-import { runUnderCa } from './ca-trial.js';
-import { detailVariants, productVariants, qualifiedSubordination, windowsVariant } from './ca-variants.js';
+import { engineOfRow } from '../../support/engines.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { createHierarchy, signRequest } from './ca-hierarchy.ts';
+import { runUnderCa } from './ca-trial.ts';
+import { detailVariants, productVariants, qualifiedSubordination, windowsVariant } from './ca-variants.ts';
 
 const { serial: test } = requires('openssl', 'etcd', 'etcdctl');
 

@@ -1,7 +1,7 @@
-import { bothEngines } from '../../support/engines.js';
-import { requires } from '../../support/required-tools.js';
-import { runUnderCa } from './ca-trial.js';
-import { detailVariants, productVariants } from './ca-variants.js';
+import { bothEngines } from '../../support/engines.ts';
+import { requires } from '../../support/required-tools.ts';
+import { runUnderCa } from './ca-trial.ts';
+import { detailVariants, productVariants } from './ca-variants.ts';
 
 const { serial: test } = requires('openssl', 'etcd', 'etcdctl');
 

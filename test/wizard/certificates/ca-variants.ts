@@ -1,6 +1,6 @@
 // The CA certificates that companies issue. The products' profiles are imitated with openssl.
 
-import type { CaProfile, Hierarchy } from './ca-hierarchy.js';
+import type { CaProfile, Hierarchy } from './ca-hierarchy.ts';
 
 export interface CaVariant extends Hierarchy {
   readonly name: string;

@@ -1,12 +1,12 @@
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { readInstallation } from '../../../wizard/operations/upkeep/on-host/installation.js';
-import { CompanyPki } from '../../support/company-pki.js';
-import { canWrite, certificateAt, copyKit, exits } from '../../support/kit-copies.js';
-import { appliedCluster, type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
-import { main, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { openPane } from '../../support/tmux.js';
+import { readInstallation } from '../../../wizard/operations/upkeep/on-host/installation.ts';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { canWrite, certificateAt, copyKit, exits } from '../../support/kit-copies.ts';
+import { appliedCluster, type ClusterOptions, plannedCluster } from '../../support/local-cluster.ts';
+import { main, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { openPane } from '../../support/tmux.ts';
 
 const { serial: test } = requires('openssl', 'etcd', 'etcdctl', 'tmux');
 

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { CompanyPki } from '../../support/company-pki.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
-import { type ClusterOptions, plannedCluster } from '../../support/local-cluster.js';
-import { verifyServedChains } from './company-guide.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
+import { type ClusterOptions, plannedCluster } from '../../support/local-cluster.ts';
+import { verifyServedChains } from './company-guide.ts';
 
 /**
  * Creates the company's part of a hierarchy, and writes it to chain.crt.

@@ -1,11 +1,11 @@
 // Certificates that a company's other CAs issue, and whether members accept them.
 
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
-import type { CompanyPki } from '../../support/company-pki.js';
-import { atPort, runEtcdctl } from '../../support/etcdctl.js';
-import type { KitCopy } from '../../support/kit-copies.js';
-import type { TestCluster } from '../../support/local-cluster.js';
-import { shell } from '../../support/shell.js';
+import type { CompanyPki } from '../../support/company-pki.ts';
+import { atPort, runEtcdctl } from '../../support/etcdctl.ts';
+import type { KitCopy } from '../../support/kit-copies.ts';
+import type { TestCluster } from '../../support/local-cluster.ts';
+import { shell } from '../../support/shell.ts';
 
 /** Issues a certificate with its chain that suits every port, including etcd's peer port. */
 export function issueLeaf(pki: CompanyPki, issuer: string, commonName: string): KitCopy {

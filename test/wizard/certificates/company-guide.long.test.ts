@@ -1,10 +1,10 @@
-import { CompanyPki } from '../../support/company-pki.js';
-import { engineOfRow, testEngine } from '../../support/engines.js';
-import { canWrite, copyKit, exits } from '../../support/kit-copies.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { rotateBetweenChains } from './company-chain.js';
-import { followCompanyGuide } from './company-guide.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { engineOfRow, testEngine } from '../../support/engines.ts';
+import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { rotateBetweenChains } from './company-chain.ts';
+import { followCompanyGuide } from './company-guide.ts';
 
 const engine = testEngine();
 

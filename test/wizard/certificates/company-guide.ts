@@ -1,16 +1,16 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { CompanyPki } from '../../support/company-pki.js';
-import { canWrite, copyOut, exits, type KitCopy, kitIn } from '../../support/kit-copies.js';
-import { type ClusterOptions, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { main, quorate, runHere } from '../../support/quorate.js';
-import { RetryingClient } from '../../support/retrying-client.js';
-import { shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { canWrite, copyOut, exits, type KitCopy, kitIn } from '../../support/kit-copies.ts';
+import { type ClusterOptions, plannedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { main, quorate, runHere } from '../../support/quorate.ts';
+import { RetryingClient } from '../../support/retrying-client.ts';
+import { shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
 
-const guide = readFileSync(new URL('../../../../docs/how-to/company-ca.md', import.meta.url), 'utf8');
+const guide = readFileSync(new URL('../../../docs/how-to/company-ca.md', import.meta.url), 'utf8');
 const blocks = [...guide.matchAll(/```sh\n(.*?)\n```/gs)].map(([, text = '']) =>
   text.split('\n').filter((line) => !line.startsWith('#')),
 );

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
-import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
-import { isRenewalDue } from '../../../wizard/operations/health/report.js';
-import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { collectInventory } from '../../../wizard/certificates/inventory/inventory.ts';
+import { isRenewalDue } from '../../../wizard/operations/health/report.ts';
+import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 const dayMs = 86_400_000;
 

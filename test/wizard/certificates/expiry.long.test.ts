@@ -4,16 +4,16 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { daysAgo } from '../../support/dates.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { prepared } from '../../support/prepared-cluster.js';
-import { runHere, runHint } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { localCertificate } from '../portal/company-ca.js';
-import { canRenew, inviteAndJoin } from '../portal/kits.js';
-import { recordsOf, runningPortal } from '../portal/portal.js';
+import { daysAgo } from '../../support/dates.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { prepared } from '../../support/prepared-cluster.ts';
+import { runHere, runHint } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { localCertificate } from '../portal/company-ca.ts';
+import { canRenew, inviteAndJoin } from '../portal/kits.ts';
+import { recordsOf, runningPortal } from '../portal/portal.ts';
 import {
   applyLongAgo,
   caCase,
@@ -23,7 +23,7 @@ import {
   fileCase,
   shortCa,
   siteAt,
-} from './expiry-cases.js';
+} from './expiry-cases.ts';
 
 requires('openssl').serial('every report names a certificate that is due, and its hint renews it', async (t) => {
   const { dir, writePlan } = await plannedCluster(t);

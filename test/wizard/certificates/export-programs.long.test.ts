@@ -2,9 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 // Each export is opened by the program that it is for.
 
@@ -42,7 +42,7 @@ function outputOf(t: ExecutionContext, program: string, ...args: readonly string
 }
 
 requires('haproxy').test('HAProxy loads the combined file', async (t) => {
-  const page = readFileSync(new URL('../../../../docs/reference/commands.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/reference/commands.md', import.meta.url), 'utf8');
   const [, format = ''] = /--format (\S+) --out \/etc\/haproxy/.exec(page) ?? [];
   const file = await exported(t, 'm1/server', format);
   t.is(statSync(file).mode & 0o777, 0o600);

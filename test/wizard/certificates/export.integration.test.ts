@@ -15,12 +15,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { readSecret, type SecretInput } from '../../../wizard/ui/cli/secret-input.js';
-import { Terminal } from '../../../wizard/ui/cli/terminal.js';
-import { filesBelow, temporaryFolder } from '../../support/folders.js';
-import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { openPane } from '../../support/tmux.js';
+import { readSecret, type SecretInput } from '../../../wizard/ui/cli/secret-input.ts';
+import { Terminal } from '../../../wizard/ui/cli/terminal.ts';
+import { filesBelow, temporaryFolder } from '../../support/folders.ts';
+import { type Ended, main, quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { openPane } from '../../support/tmux.ts';
 
 const openssl = requires('openssl');
 const tmux = requires('tmux', 'openssl');

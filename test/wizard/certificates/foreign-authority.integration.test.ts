@@ -1,10 +1,10 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
-import { asUser, type EtcdctlOptions, isAllowed } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { eventually } from '../../support/wait.js';
+import { asUser, type EtcdctlOptions, isAllowed } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { eventually } from '../../support/wait.ts';
 
 /** What makes these CAs -> the extensions that they have. */
 const authorities = {

@@ -1,7 +1,7 @@
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { createRsaCompany, pss } from './rsa-company.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { createRsaCompany, pss } from './rsa-company.ts';
 
 requires('openssl').serial("a CA that Go can't verify is refused with the reason", async (t) => {
   const company = createRsaCompany(t);

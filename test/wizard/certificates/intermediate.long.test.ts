@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
-import { testEngine } from '../../support/engines.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { testEngine } from '../../support/engines.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const engine = testEngine();
 

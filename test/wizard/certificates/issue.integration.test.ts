@@ -3,9 +3,9 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { filesBelow, serialsIn, temporaryFolder } from '../../support/folders.js';
-import { type Ended, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { filesBelow, serialsIn, temporaryFolder } from '../../support/folders.ts';
+import { type Ended, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const openssl = requires('openssl');
 

@@ -1,9 +1,9 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { CompanyPki } from '../../support/company-pki.js';
-import { copyKit, exits } from '../../support/kit-copies.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { copyKit, exits } from '../../support/kit-copies.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const { serial: test } = requires('openssl');
 

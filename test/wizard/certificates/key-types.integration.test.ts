@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { generateHybridIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { supportsMlDsa } from '#pki';
-import { openCluster } from '../../../wizard/index.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
-import { exits } from '../../support/kit-copies.js';
-import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { requires, unavailable } from '../../support/required-tools.js';
+import { openCluster } from '../../../wizard/index.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { keyTypesIn, keyTypesOfText } from '../../support/keys.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { appliedCluster, plannedCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires, unavailable } from '../../support/required-tools.ts';
 
 const withMlDsa = supportsMlDsa() ? requires() : unavailable('this Node.js lacks ML-DSA', true);
 

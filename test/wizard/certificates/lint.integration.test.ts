@@ -1,7 +1,7 @@
 import { symlinkSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { bench } from '../../pki/setting.js';
-import { quorate } from '../../support/quorate.js';
+import { bench } from '../../pki/setting.ts';
+import { quorate } from '../../support/quorate.ts';
 
 test('cert lint checks every file, and reports unreadable ones as errors', async (t) => {
   const { ca, path, write } = await bench(t);

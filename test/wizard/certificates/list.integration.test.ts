@@ -3,8 +3,8 @@ import { X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/folders.js';
-import { type Ended, runHere } from '../../support/quorate.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { type Ended, runHere } from '../../support/quorate.ts';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

@@ -4,12 +4,12 @@ import { createServer, type ServerOptions } from 'node:https';
 import { type AddressInfo, createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import type { Finding, Issued } from '#pki';
-import { parseEndpoints } from '../../../wizard/certificates/verify/endpoints.js';
-import { inspectEndpoint, type TlsProbeTarget } from '../../../wizard/certificates/verify/live.js';
-import { type Bench, bench, later } from '../../pki/setting.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { parseEndpoints } from '../../../wizard/certificates/verify/endpoints.ts';
+import { inspectEndpoint, type TlsProbeTarget } from '../../../wizard/certificates/verify/live.ts';
+import { type Bench, bench, later } from '../../pki/setting.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 for (const engine of ['included', 'etcd'] as const) {
   requires(...(engine === 'etcd' ? ['etcd', 'etcdctl'] : [])).test(

@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { applyArtifacts } from '../../../wizard/artifacts/apply.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { daysAgo } from '../../support/dates.js';
-import { plannedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { recordPlan } from '../../support/record.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { applyArtifacts } from '../../../wizard/artifacts/apply.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { daysAgo } from '../../support/dates.ts';
+import { plannedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { recordPlan } from '../../support/record.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 const read = ({ at }: TestCluster, path: string): X509Certificate => new X509Certificate(readFileSync(at(path)));
 const longLived = (plan: string): string =>

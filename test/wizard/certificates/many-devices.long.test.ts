@@ -1,13 +1,13 @@
 import { X509Certificate } from 'node:crypto';
 import test from 'ava';
 import { newSerial } from '#pki';
-import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { withDirLedger } from '../../../wizard/dir/authority.js';
-import type { StatusReport } from '../../../wizard/operations/health/report.js';
-import { mapConcurrent } from '../../../wizard/util/concurrent.js';
-import { daysAgo } from '../../support/dates.js';
-import { inviteAndJoin } from '../portal/kits.js';
-import { recordsOf, runningPortal } from '../portal/portal.js';
+import { openHistoryFile } from '../../../wizard/access/history/file.ts';
+import { withDirLedger } from '../../../wizard/dir/authority.ts';
+import type { StatusReport } from '../../../wizard/operations/health/report.ts';
+import { mapConcurrent } from '../../../wizard/util/concurrent.ts';
+import { daysAgo } from '../../support/dates.ts';
+import { inviteAndJoin } from '../portal/kits.ts';
+import { recordsOf, runningPortal } from '../portal/portal.ts';
 
 test('among thousands of devices, status names only those that have stopped renewing', async (t) => {
   const portal = await runningPortal(t);

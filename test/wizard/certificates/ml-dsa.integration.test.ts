@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lintFile, mlDsaKeyTypes, supportsMlDsa } from '#pki';
-import { temporaryFolder } from '../../support/folders.js';
-import { keyTypesIn } from '../../support/keys.js';
-import { exits } from '../../support/kit-copies.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { requires, unavailable } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { keyTypesIn } from '../../support/keys.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires, unavailable } from '../../support/required-tools.ts';
 
 // ml-dsa.long.test.ts has the running cluster, OpenSSL and Go.
 

@@ -1,14 +1,14 @@
 import { join, resolve } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { supportsMlDsa } from '#pki';
-import { keyTypesIn, keyTypesOfText } from '../../support/keys.js';
-import { copyOut } from '../../support/kit-copies.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { requires, unavailable } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { beginMove } from '../portal/key-move.js';
-import { fails, runOk } from '../portal/kits.js';
+import { keyTypesIn, keyTypesOfText } from '../../support/keys.ts';
+import { copyOut } from '../../support/kit-copies.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires, unavailable } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { beginMove } from '../portal/key-move.ts';
+import { fails, runOk } from '../portal/kits.ts';
 
 // `.ci/install --long` installs OpenSSL 3.5 or later as openssl-pq, and Go 1.27 as go-1.27.
 

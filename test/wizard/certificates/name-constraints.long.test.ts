@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { type Piece, workshop } from '../../pki/workshop.js';
-import { runEtcdctl } from '../../support/etcdctl.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { type Piece, workshop } from '../../pki/workshop.ts';
+import { runEtcdctl } from '../../support/etcdctl.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 for (const engine of ['included', 'etcd'] as const) {
   requires('etcd', 'etcdctl', 'openssl').serial(

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
-import { prepared } from '../../support/prepared-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { prepared } from '../../support/prepared-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 requires('etcd').test(
   'pki.peerDomain can be added while members run, and changed only while they are stopped',

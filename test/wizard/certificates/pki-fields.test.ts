@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { pkiSchema } from '../../../wizard/plan/schema.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { execute } from '../../support/programs.js';
-import { requires } from '../../support/required-tools.js';
-import { createPlan, run, writeDir } from '../decisions/fixtures.js';
+import { pkiSchema } from '../../../wizard/plan/schema.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { execute } from '../../support/programs.ts';
+import { requires } from '../../support/required-tools.ts';
+import { createPlan, run, writeDir } from '../decisions/fixtures.ts';
 
 const ca = 'pki/ca.crt';
 const server = 'members/m1/etc/quorate/server.crt';

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { connect, type TLSSocket } from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
-import { daysAgo } from '../../support/dates.js';
-import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { eventually } from '../../support/wait.js';
+import { daysAgo } from '../../support/dates.ts';
+import { appliedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { eventually } from '../../support/wait.ts';
 
 const dayMs = 86_400_000;
 const read = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { readFileSync, statSync } from 'node:fs';
 import { connect } from 'node:tls';
 import type { ExecutionContext } from 'ava';
-import { asUser, etcdctlFor, kitFlags, runEtcdctl } from '../../support/etcdctl.js';
-import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { eventually } from '../../support/wait.js';
+import { asUser, etcdctlFor, kitFlags, runEtcdctl } from '../../support/etcdctl.ts';
+import { appliedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { eventually } from '../../support/wait.ts';
 
 /** A connection with a user's certificate that says nothing, and when it was closed. */
 async function connected(cluster: TestCluster, user: string) {

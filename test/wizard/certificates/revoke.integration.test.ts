@@ -13,11 +13,11 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
-import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { type Ended, quorate, runHere, start } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { type Ended, quorate, runHere, start } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const openssl = requires('openssl');
 

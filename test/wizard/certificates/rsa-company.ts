@@ -2,8 +2,8 @@
 
 import { writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { CompanyPki } from '../../support/company-pki.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 export const pss = '-sigopt rsa_padding_mode:pss';
 

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { collectInventory } from '../../../wizard/certificates/inventory/inventory.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import type { Member } from '../../../wizard/plan/plan.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { collectInventory } from '../../../wizard/certificates/inventory/inventory.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import type { Member } from '../../../wizard/plan/plan.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 test('the inventory notices another certificate than the one in DIR at either port of a member', async (t) => {
   const { dir, at, run } = await appliedCluster(t);

@@ -3,14 +3,14 @@ import { X509Certificate } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { authority, ec, workshop } from '../../pki/workshop.js';
-import { atPort, etcdctlFor } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { execute } from '../../support/programs.js';
-import { runHere, runHint } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
+import { authority, ec, workshop } from '../../pki/workshop.ts';
+import { atPort, etcdctlFor } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { execute } from '../../support/programs.ts';
+import { runHere, runHint } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
 
 const openssl = (...args: string[]): Buffer => execFileSync('openssl', args, { stdio: 'pipe' });
 

@@ -3,10 +3,10 @@ import { chmodSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { exposesSecrets } from '../../support/final-checks/index.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { type Ended, main, quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { exposesSecrets } from '../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { type Ended, main, quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const plan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

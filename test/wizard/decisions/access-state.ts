@@ -3,19 +3,19 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
-import { byName, planFacts } from '../../../wizard/access/desired/facts.js';
-import { type NewAccessEvent, stampEvents } from '../../../wizard/access/history/events.js';
-import { summarizeHistory } from '../../../wizard/access/history/log.js';
-import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.js';
-import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.js';
-import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.js';
-import { keepEndDates } from '../../../wizard/operations/users/end-dates.js';
-import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
-import type { PlanPermission } from '../../../wizard/plan/permissions.js';
-import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.js';
-import { plannedEndDates } from '../../../wizard/plan/until.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
+import { byName, planFacts } from '../../../wizard/access/desired/facts.ts';
+import { type NewAccessEvent, stampEvents } from '../../../wizard/access/history/events.ts';
+import { summarizeHistory } from '../../../wizard/access/history/log.ts';
+import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.ts';
+import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.ts';
+import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.ts';
+import { keepEndDates } from '../../../wizard/operations/users/end-dates.ts';
+import { dropUnstatedAccess } from '../../../wizard/operations/users/limit.ts';
+import type { AccessState } from '../../../wizard/operations/users/state.ts';
+import type { PlanPermission } from '../../../wizard/plan/permissions.ts';
+import type { Access, Plan, PortalSettings, Role, User } from '../../../wizard/plan/plan.ts';
+import { plannedEndDates } from '../../../wizard/plan/until.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
 
 const now = new Date('2030-01-01');
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { type ClientProspect, findLockoutsToName } from '../../../wizard/operations/adopt/lockout.js';
-import { matchPorts, type ObservedPort } from '../../../wizard/operations/adopt/presented.js';
+import { type ClientProspect, findLockoutsToName } from '../../../wizard/operations/adopt/lockout.ts';
+import { matchPorts, type ObservedPort } from '../../../wizard/operations/adopt/presented.ts';
 
 const root = { name: 'root', roles: ['root'] };
 const shared = { name: 'etcd', roles: [] };

@@ -3,13 +3,13 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
-import { withDirLedger } from '../../../wizard/dir/authority.js';
-import { unpackKit, writePackedKit } from '../../../wizard/operations/users/kit-archive.js';
-import { applicationNames, applications } from '../../../wizard/plan/applications.js';
-import { freePort } from '../../support/ports.js';
-import { runHere } from '../../support/quorate.js';
-import { recordPlan } from '../../support/record.js';
-import { createPlan, membersAt, prepareDir, readPlan, run, writePlan } from './fixtures.js';
+import { withDirLedger } from '../../../wizard/dir/authority.ts';
+import { unpackKit, writePackedKit } from '../../../wizard/operations/users/kit-archive.ts';
+import { applicationNames, applications } from '../../../wizard/plan/applications.ts';
+import { freePort } from '../../support/ports.ts';
+import { runHere } from '../../support/quorate.ts';
+import { recordPlan } from '../../support/record.ts';
+import { createPlan, membersAt, prepareDir, readPlan, run, writePlan } from './fixtures.ts';
 
 const users = [
   ...applicationNames.map((name) => ({

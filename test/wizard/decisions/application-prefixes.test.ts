@@ -1,13 +1,13 @@
 import assert from 'node:assert';
 import test from 'ava';
 import { withSettingsPassword } from '#templates';
-import { applicationArtifacts } from '../../../wizard/artifacts/application-kit.js';
-import { keyLayouts, permissionsOf, proposePrefix } from '../../../wizard/artifacts/application-prefix.js';
-import { parseApplicationSettings } from '../../../wizard/artifacts/application-settings.js';
-import { settingsText } from '../../../wizard/artifacts/kinds/settings.js';
-import { requireLogin, requireUsablePrefix } from '../../../wizard/operations/users/application-checks.js';
-import { type ApplicationName, applicationUsersOf } from '../../../wizard/plan/applications.js';
-import { createPlan } from './fixtures.js';
+import { applicationArtifacts } from '../../../wizard/artifacts/application-kit.ts';
+import { keyLayouts, permissionsOf, proposePrefix } from '../../../wizard/artifacts/application-prefix.ts';
+import { parseApplicationSettings } from '../../../wizard/artifacts/application-settings.ts';
+import { settingsText } from '../../../wizard/artifacts/kinds/settings.ts';
+import { requireLogin, requireUsablePrefix } from '../../../wizard/operations/users/application-checks.ts';
+import { type ApplicationName, applicationUsersOf } from '../../../wizard/plan/applications.ts';
+import { createPlan } from './fixtures.ts';
 
 /**
  * @param grants - such as `read:/a/ write:/b/`

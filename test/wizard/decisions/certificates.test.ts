@@ -5,12 +5,12 @@ import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { computePendingSteps } from '../../../wizard/artifacts/apply.js';
-import { desiredArtifacts } from '../../../wizard/artifacts/desired.js';
-import type { Plan } from '../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { createPlan, membersAt, prepareDir, run, writeDir } from './fixtures.js';
+import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { desiredArtifacts } from '../../../wizard/artifacts/desired.ts';
+import type { Plan } from '../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { createPlan, membersAt, prepareDir, run, writeDir } from './fixtures.ts';
 
 const members = membersAt([await freePort()]);
 const portal = { host: 'localhost', port: await freePort() };

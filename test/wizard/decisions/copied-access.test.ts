@@ -1,8 +1,8 @@
 import test from 'ava';
-import { chooseRows, grantsLike } from '../../../wizard/operations/users/copied-access.js';
-import type { Invitee } from '../../../wizard/operations/users/invitees.js';
-import type { UserGrants } from '../../../wizard/operations/users/new-user.js';
-import { type Given, stateOf } from './access-state.js';
+import { chooseRows, grantsLike } from '../../../wizard/operations/users/copied-access.ts';
+import type { Invitee } from '../../../wizard/operations/users/invitees.ts';
+import type { UserGrants } from '../../../wizard/operations/users/new-user.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 const format = ({ roles, until }: UserGrants): string =>
   roles.map((role) => `${role} ${until?.[role] ?? ''}`.trim()).join(', ');

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { desiredAccess, usersWithPendingDecisions } from '../../../wizard/access/desired/desired.js';
-import { type AccessFacts, byName } from '../../../wizard/access/desired/facts.js';
-import type { AccessFilter } from '../../../wizard/access/desired/filter.js';
-import type { PortalUser } from '../../../wizard/access/records/people.js';
-import { type Given, stateOf } from './access-state.js';
+import { desiredAccess, usersWithPendingDecisions } from '../../../wizard/access/desired/desired.ts';
+import { type AccessFacts, byName } from '../../../wizard/access/desired/facts.ts';
+import type { AccessFilter } from '../../../wizard/access/desired/filter.ts';
+import type { PortalUser } from '../../../wizard/access/records/people.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 interface Situation extends Given {
   /** All that the plan has ever had. */

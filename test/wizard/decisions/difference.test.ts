@@ -1,9 +1,9 @@
 import test from 'ava';
-import type { AccessDifference } from '../../../wizard/access/access-difference.js';
-import { resolveUser } from '../../../wizard/access/desired/user.js';
-import { compareUserAccess, newPasswordOf, reportDifference } from '../../../wizard/access/difference.js';
-import type { Reporter } from '../../../wizard/dir/session.js';
-import { type Given, stateOf } from './access-state.js';
+import type { AccessDifference } from '../../../wizard/access/access-difference.ts';
+import { resolveUser } from '../../../wizard/access/desired/user.ts';
+import { compareUserAccess, newPasswordOf, reportDifference } from '../../../wizard/access/difference.ts';
+import type { Reporter } from '../../../wizard/dir/session.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 const compare = (before: Given, after: Given) => compareUserAccess(stateOf(before).facts, stateOf(after).facts);
 

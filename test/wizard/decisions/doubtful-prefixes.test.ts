@@ -1,6 +1,6 @@
 import test from 'ava';
-import { findDoubtfulPrefixes } from '../../../wizard/operations/users/prefixes.js';
-import { permissionsIn } from './access-state.js';
+import { findDoubtfulPrefixes } from '../../../wizard/operations/users/prefixes.ts';
+import { permissionsIn } from './access-state.ts';
 
 for (const [permissions, warnings] of [
   ['read /a/, write /b', []],

@@ -1,6 +1,6 @@
 import test from 'ava';
 import { type Certificate, dayMs } from '#pki';
-import { compareValidity } from '../../../wizard/artifacts/kinds/certificate.js';
+import { compareValidity } from '../../../wizard/artifacts/kinds/certificate.ts';
 import {
   caAnnouncementTime,
   dueTime,
@@ -8,9 +8,9 @@ import {
   needsRenewal,
   type Observation,
   toEntry,
-} from '../../../wizard/certificates/due.js';
-import { untilCaExpires, userValidity } from '../../../wizard/plan/validity.js';
-import { createPlan } from './fixtures.js';
+} from '../../../wizard/certificates/due.ts';
+import { untilCaExpires, userValidity } from '../../../wizard/plan/validity.ts';
+import { createPlan } from './fixtures.ts';
 
 const day = (number: number): Date => new Date(Date.UTC(2030, 0, 1) + number * dayMs);
 const validFor = (days: number) => ({ notBefore: day(0), notAfter: day(days) });

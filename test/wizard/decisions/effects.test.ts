@@ -1,15 +1,15 @@
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { readAccess } from '../../../wizard/access/live.js';
-import { kitFiles, memberFiles } from '../../../wizard/dir/layout.js';
-import { openCluster } from '../../../wizard/library/open.js';
-import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
-import { recordPlan } from '../../support/record.js';
-import { changesBetween, fingerprintsIn } from '../../support/refusals.js';
-import { createPlan, membersAt, prepareDir, readPlan, run, signal, startStore, writePlan } from './fixtures.js';
+import { readAccess } from '../../../wizard/access/live.ts';
+import { kitFiles, memberFiles } from '../../../wizard/dir/layout.ts';
+import { openCluster } from '../../../wizard/library/open.ts';
+import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere } from '../../support/quorate.ts';
+import { recordPlan } from '../../support/record.ts';
+import { changesBetween, fingerprintsIn } from '../../support/refusals.ts';
+import { createPlan, membersAt, prepareDir, readPlan, run, signal, startStore, writePlan } from './fixtures.ts';
 
 const team = [
   { access: 'write', prefix: '/team/' },

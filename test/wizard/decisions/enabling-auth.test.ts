@@ -11,14 +11,14 @@ import {
   recordAdditions,
   requireClientCertificates,
   settleAuth,
-} from '../../../wizard/access/enable-auth.js';
-import { fallbackLogin } from '../../../wizard/dir/admin-login.js';
-import { openWorkspace } from '../../../wizard/members/workspace.js';
-import { checkApiServerUser } from '../../../wizard/operations/apply/auth-review.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { testWorkspace } from '../../support/workspace.js';
-import { createPlan, membersAt, prepareDir, serverTls, startStore, userTls } from './fixtures.js';
+} from '../../../wizard/access/enable-auth.ts';
+import { fallbackLogin } from '../../../wizard/dir/admin-login.ts';
+import { openWorkspace } from '../../../wizard/members/workspace.ts';
+import { checkApiServerUser } from '../../../wizard/operations/apply/auth-review.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { testWorkspace } from '../../support/workspace.ts';
+import { createPlan, membersAt, prepareDir, serverTls, startStore, userTls } from './fixtures.ts';
 
 const copyDir = prepareDir(createPlan({ access: { users: [{ name: 'app' }] } }));
 

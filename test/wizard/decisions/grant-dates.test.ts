@@ -1,9 +1,9 @@
 import test from 'ava';
-import { findShortenedAccess } from '../../../wizard/operations/users/end-dates.js';
-import { decideGrant } from '../../../wizard/operations/users/grant-decisions.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
-import { type Given, stateOf, testDecisions } from './access-state.js';
-import { approved, reader, requestOf } from './grant-requests.js';
+import { findShortenedAccess } from '../../../wizard/operations/users/end-dates.ts';
+import { decideGrant } from '../../../wizard/operations/users/grant-decisions.ts';
+import type { AccessState } from '../../../wizard/operations/users/state.ts';
+import { type Given, stateOf, testDecisions } from './access-state.ts';
+import { approved, reader, requestOf } from './grant-requests.ts';
 
 const soon = '2030-02-01T00:00:00.000Z';
 const past = '2029-01-01T00:00:00.000Z';

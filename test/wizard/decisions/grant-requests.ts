@@ -1,7 +1,7 @@
 // The requests and situations that the tests of grants share.
 
-import type { GrantRequest } from '../../../wizard/operations/users/grant-decisions.js';
-import { type Given, listIn, permissionsIn } from './access-state.js';
+import type { GrantRequest } from '../../../wizard/operations/users/grant-decisions.ts';
+import { type Given, listIn, permissionsIn } from './access-state.ts';
 
 /** `ann: team, read /c/ until 2031-01-31` */
 export function requestOf(text: string): GrantRequest {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { decideGrant, decideRevocation } from '../../../wizard/operations/users/grant-decisions.js';
-import { type Given, stateOf, testDecisions } from './access-state.js';
-import { approved, reader, requestOf } from './grant-requests.js';
+import { decideGrant, decideRevocation } from '../../../wizard/operations/users/grant-decisions.ts';
+import { type Given, stateOf, testDecisions } from './access-state.ts';
+import { approved, reader, requestOf } from './grant-requests.ts';
 
 const signedIn: Given = {
   storedUsers: { sam: 'team, ops' },

@@ -2,22 +2,22 @@
 
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { pendingInvitations } from '../../../wizard/access/records/administration.js';
-import { synchronizePortal } from '../../../wizard/access/records/synchronize.js';
-import { recordAdoptedMembers } from '../../../wizard/dir/adoption.js';
-import { draftPlan } from '../../../wizard/dir/plan-draft.js';
-import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.js';
-import { reopenWorkspace } from '../../../wizard/members/workspace.js';
-import { planEditOf } from '../../../wizard/operations/users/decision.js';
-import { invalidUserError } from '../../../wizard/operations/users/refusals.js';
-import type { Plan, Role } from '../../../wizard/plan/plan.js';
-import { invite, parseLinkLifetime, planInvitations } from '../../../wizard/portal/invite.js';
-import { addPortal } from '../../../wizard/portal/placement.js';
-import type { Options } from '../../../wizard/ui/cli/catalogue/options.js';
-import { chooseInvitees } from '../../../wizard/ui/cli/commands/portal/invitees.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { recordPlan } from '../../support/record.js';
+import { pendingInvitations } from '../../../wizard/access/records/administration.ts';
+import { synchronizePortal } from '../../../wizard/access/records/synchronize.ts';
+import { recordAdoptedMembers } from '../../../wizard/dir/adoption.ts';
+import { draftPlan } from '../../../wizard/dir/plan-draft.ts';
+import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.ts';
+import { reopenWorkspace } from '../../../wizard/members/workspace.ts';
+import { planEditOf } from '../../../wizard/operations/users/decision.ts';
+import { invalidUserError } from '../../../wizard/operations/users/refusals.ts';
+import type { Plan, Role } from '../../../wizard/plan/plan.ts';
+import { invite, parseLinkLifetime, planInvitations } from '../../../wizard/portal/invite.ts';
+import { addPortal } from '../../../wizard/portal/placement.ts';
+import type { Options } from '../../../wizard/ui/cli/catalogue/options.ts';
+import { chooseInvitees } from '../../../wizard/ui/cli/commands/portal/invitees.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { recordPlan } from '../../support/record.ts';
 import {
   createContext,
   createPlan,
@@ -29,7 +29,7 @@ import {
   startStore,
   writeDir,
   writePlan,
-} from './fixtures.js';
+} from './fixtures.ts';
 
 const role = (name: string, prefix: string): Role => ({ name, permissions: [{ access: 'read', prefix }] });
 const portalUser = (name: string, roles: readonly string[], until?: object) => ({

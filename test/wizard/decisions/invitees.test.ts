@@ -1,7 +1,7 @@
 import test from 'ava';
-import { decideInvitations, findLaterDecision, type Invitee } from '../../../wizard/operations/users/invitees.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
-import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.js';
+import { decideInvitations, findLaterDecision, type Invitee } from '../../../wizard/operations/users/invitees.ts';
+import type { AccessState } from '../../../wizard/operations/users/state.ts';
+import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.ts';
 
 const owners = new Map([
   ['kim', 'request'],

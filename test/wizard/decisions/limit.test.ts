@@ -1,14 +1,14 @@
 // The guard has to hold for any decision, so these are deliberately wrong.
 
 import test from 'ava';
-import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.js';
-import { checkDecision } from '../../../wizard/operations/users/commit.js';
-import { AccessDecision } from '../../../wizard/operations/users/decision.js';
-import { type AccessState, readAccessState } from '../../../wizard/operations/users/state.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { testWorkspace } from '../../support/workspace.js';
-import { permissionsIn, testDecisions } from './access-state.js';
-import { createPlan, writePlan } from './fixtures.js';
+import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.ts';
+import { checkDecision } from '../../../wizard/operations/users/commit.ts';
+import { AccessDecision } from '../../../wizard/operations/users/decision.ts';
+import { type AccessState, readAccessState } from '../../../wizard/operations/users/state.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { testWorkspace } from '../../support/workspace.ts';
+import { permissionsIn, testDecisions } from './access-state.ts';
+import { createPlan, writePlan } from './fixtures.ts';
 
 type Change = (decision: AccessDecision) => void;
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { implicitAltNames, memberAltNames } from '../../../wizard/artifacts/members.js';
-import { type Member, type Plan, peerListenAddress, uncertifiedAddresses } from '../../../wizard/plan/plan.js';
-import { createPlan } from './fixtures.js';
+import { implicitAltNames, memberAltNames } from '../../../wizard/artifacts/members.ts';
+import { type Member, type Plan, peerListenAddress, uncertifiedAddresses } from '../../../wizard/plan/plan.ts';
+import { createPlan } from './fixtures.ts';
 
 function planWith(fields: object, sections: object = {}): readonly [Plan, Member] {
   const members = [{ name: 'm1', host: '10.0.0.1', ...fields }];

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { isOfPortal, resolveUser, userId } from '../../../wizard/access/desired/user.js';
-import type { PortalUser } from '../../../wizard/access/records/people.js';
-import { type Given, stateOf } from './access-state.js';
+import { isOfPortal, resolveUser, userId } from '../../../wizard/access/desired/user.ts';
+import type { PortalUser } from '../../../wizard/access/records/people.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 const midnight = (day: string): string => `${day}T00:00:00.000Z`;
 const granted = (role: string, source: 'plan' | 'request' | 'sign-in' = 'sign-in') =>

@@ -4,11 +4,11 @@ import {
   parseApplication,
   type UserGrants,
   type UserRequest,
-} from '../../../wizard/operations/users/new-user.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
-import type { User } from '../../../wizard/plan/plan.js';
-import type { WizardError } from '../../../wizard/util/errors/errors.js';
-import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.js';
+} from '../../../wizard/operations/users/new-user.ts';
+import type { AccessState } from '../../../wizard/operations/users/state.ts';
+import type { User } from '../../../wizard/plan/plan.ts';
+import type { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.ts';
 
 const addBoth = (state: AccessState, fields: Partial<UserRequest>) =>
   decideNewUsers(state, { name: 'bob', roles: ['ops'], permissions: [], ...fields }, ['bob', 'eve'], {});

@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { parseEndDateRole } from '#cluster';
-import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { openCluster } from '../../../wizard/library/open.js';
-import { freePort } from '../../support/ports.js';
-import { runHere } from '../../support/quorate.js';
-import { recordPlan } from '../../support/record.js';
-import { createPlan, membersAt, prepareDir, readPlan, run, startStore, writePlan } from './fixtures.js';
+import { openHistoryFile } from '../../../wizard/access/history/file.ts';
+import { openCluster } from '../../../wizard/library/open.ts';
+import { freePort } from '../../support/ports.ts';
+import { runHere } from '../../support/quorate.ts';
+import { recordPlan } from '../../support/record.ts';
+import { createPlan, membersAt, prepareDir, readPlan, run, startStore, writePlan } from './fixtures.ts';
 
 const access = {
   roles: [{ name: 'team', permissions: ['/a/', '/b/'].map((prefix) => ({ access: 'readwrite', prefix })) }],

@@ -3,14 +3,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { keepRevokedAccess } from '../../../wizard/access/pending-grants.js';
-import { draftPlan } from '../../../wizard/dir/plan-draft.js';
-import { withUsers } from '../../../wizard/plan/edit-text.js';
-import { mergeEdits } from '../../../wizard/plan/merge.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { recordPlan } from '../../support/record.js';
-import { listIn, permissionsIn } from './access-state.js';
-import { createPlan, writePlan } from './fixtures.js';
+import { keepRevokedAccess } from '../../../wizard/access/pending-grants.ts';
+import { draftPlan } from '../../../wizard/dir/plan-draft.ts';
+import { withUsers } from '../../../wizard/plan/edit-text.ts';
+import { mergeEdits } from '../../../wizard/plan/merge.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { recordPlan } from '../../support/record.ts';
+import { listIn, permissionsIn } from './access-state.ts';
+import { createPlan, writePlan } from './fixtures.ts';
 
 /** `team: read /a/; @ann: team 2031-01-31, ops; #staff: team` has a role, a user and a group of single sign-on. */
 function planOf(text: string) {

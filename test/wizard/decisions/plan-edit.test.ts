@@ -1,6 +1,6 @@
 import test from 'ava';
-import { AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.js';
-import { permissionsIn, stateOf, testDecisions } from './access-state.js';
+import { AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.ts';
+import { permissionsIn, stateOf, testDecisions } from './access-state.ts';
 
 testDecisions(
   'a decision',

@@ -1,11 +1,11 @@
 import test from 'ava';
-import { planFacts } from '../../../wizard/access/desired/facts.js';
-import { previewAccess } from '../../../wizard/access/preview.js';
-import { accountKey, newPortalUser } from '../../../wizard/access/records/people.js';
-import type { ApplyStep } from '../../../wizard/artifacts/apply.js';
-import { listAdmissionChanges, listPlannedAccess } from '../../../wizard/operations/apply/access-changes.js';
-import type { PortalSettings } from '../../../wizard/plan/plan.js';
-import { type Given, stateOf } from './access-state.js';
+import { planFacts } from '../../../wizard/access/desired/facts.ts';
+import { previewAccess } from '../../../wizard/access/preview.ts';
+import { accountKey, newPortalUser } from '../../../wizard/access/records/people.ts';
+import type { ApplyStep } from '../../../wizard/artifacts/apply.ts';
+import { listAdmissionChanges, listPlannedAccess } from '../../../wizard/operations/apply/access-changes.ts';
+import type { PortalSettings } from '../../../wizard/plan/plan.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 const annHas = (grants: string): Given => ({ users: { ann: grants } });
 

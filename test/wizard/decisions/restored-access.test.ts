@@ -1,15 +1,15 @@
 import test from 'ava';
-import { byName } from '../../../wizard/access/desired/facts.js';
+import { byName } from '../../../wizard/access/desired/facts.ts';
 import {
   type AccessCopy,
   continuedAccess,
   correctedAccess,
   type RestoreFacts,
   stoppedAccess,
-} from '../../../wizard/access/desired/restored.js';
-import { unsetRevision } from '../../../wizard/dir/password-record.js';
-import { fromPlanPermission } from '../../../wizard/members/client/permissions.js';
-import { type Given, permissionsIn, stateOf } from './access-state.js';
+} from '../../../wizard/access/desired/restored.ts';
+import { unsetRevision } from '../../../wizard/dir/password-record.ts';
+import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
+import { type Given, permissionsIn, stateOf } from './access-state.ts';
 
 /** The store of `Given` is the snapshot, which has revision 10. */
 interface Situation extends Given {

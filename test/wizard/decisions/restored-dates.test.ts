@@ -1,6 +1,6 @@
 import test from 'ava';
-import { type AccessCopy, continuedAccess, type RestoreFacts } from '../../../wizard/access/desired/restored.js';
-import { type Given, stateOf } from './access-state.js';
+import { type AccessCopy, continuedAccess, type RestoreFacts } from '../../../wizard/access/desired/restored.ts';
+import { type Given, stateOf } from './access-state.ts';
 
 function copyWithDates(given: Given, years: Readonly<Record<string, number>>): AccessCopy {
   const dates = Object.entries(years).map(([user, year]) => ({ user, role: 'team', endsAt: Date.UTC(year, 0) }));

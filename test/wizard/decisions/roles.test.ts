@@ -1,16 +1,16 @@
 import test from 'ava';
-import { fromPlanPermission } from '../../../wizard/members/client/permissions.js';
-import type { AccessDecision } from '../../../wizard/operations/users/decision.js';
-import { decideUserRemoval } from '../../../wizard/operations/users/remove.js';
+import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
+import type { AccessDecision } from '../../../wizard/operations/users/decision.ts';
+import { decideUserRemoval } from '../../../wizard/operations/users/remove.ts';
 import {
   decideRoleAddition,
   decideRoleNarrowing,
   decideRoleRemoval,
   decideRoleWidening,
-} from '../../../wizard/operations/users/role-decisions.js';
-import type { AccessState } from '../../../wizard/operations/users/state.js';
-import type { Role } from '../../../wizard/plan/plan.js';
-import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.js';
+} from '../../../wizard/operations/users/role-decisions.ts';
+import type { AccessState } from '../../../wizard/operations/users/state.ts';
+import type { Role } from '../../../wizard/plan/plan.ts';
+import { type Given, permissionsIn, stateOf, testDecisions } from './access-state.ts';
 
 /** `ops: read /ops/` */
 function roleOf(text: string): Role {

@@ -1,8 +1,8 @@
 import test from 'ava';
-import type { TextQuestion } from '../../../wizard/ui/cli/prompts/question.js';
-import { invitationDialogue } from '../../../wizard/ui/cli/prompts/user-dialogues.js';
-import { otherSetups } from '../../../wizard/ui/interview/questions/other-setups.js';
-import { createPlan } from './fixtures.js';
+import type { TextQuestion } from '../../../wizard/ui/cli/prompts/question.ts';
+import { invitationDialogue } from '../../../wizard/ui/cli/prompts/user-dialogues.ts';
+import { otherSetups } from '../../../wizard/ui/interview/questions/other-setups.ts';
+import { createPlan } from './fixtures.ts';
 
 test('the menu invites a user who has a local kit, and does not propose their name', async (t) => {
   const plan = createPlan({ access: { users: [{ name: 'ann', roles: ['root'] }] } });

@@ -1,9 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { adoptedHeader, isAdopted } from '../../../wizard/dir/adoption.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere } from '../../support/quorate.js';
+import { adoptedHeader, isAdopted } from '../../../wizard/dir/adoption.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere } from '../../support/quorate.ts';
 
 function dirWithComment(t: ExecutionContext): string {
   const dir = join(temporaryFolder(t), 'quorate');

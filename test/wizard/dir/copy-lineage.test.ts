@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
+import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.ts';
 import {
   ancestorsAfter,
   type CopyLineage,
@@ -8,8 +8,8 @@ import {
   copyId,
   isSupersededBy,
   latestCopies,
-} from '../../../wizard/operations/sharing/copy-lineage.js';
-import { fc } from '../../support/fast-check.js';
+} from '../../../wizard/operations/sharing/copy-lineage.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const childOf = (parent: CopyLineage, digest: string) => ({
   sequence: parent.sequence + 1,

@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, renameSync, rmSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { openCluster } from '../../../wizard/index.js';
-import { stopAllMembers } from '../../../wizard/members/runtime/local/member-process.js';
-import { findUnguarded, guardedCommands } from '../../commands/guarded.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
+import { openCluster } from '../../../wizard/index.ts';
+import { stopAllMembers } from '../../../wizard/members/runtime/local/member-process.ts';
+import { findUnguarded, guardedCommands } from '../../commands/guarded.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
 
 test('a copy of DIR changes neither the members nor the users of the original', async (t) => {
   const cluster = await appliedCluster(t);

@@ -3,17 +3,17 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { createCaCsr } from '../../../wizard/certificates/ca.js';
-import { takeLock, withLock } from '../../../wizard/dir/lock.js';
-import { processIdentity } from '../../../wizard/dir/process-identity.js';
-import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.js';
-import { addMember } from '../../../wizard/operations/members/add.js';
-import { runCaRotation } from '../../../wizard/operations/rotation/rotate.js';
-import type { Plan } from '../../../wizard/plan/plan.js';
-import { defaultPlan } from '../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { testWorkspace } from '../../support/workspace.js';
+import { createCaCsr } from '../../../wizard/certificates/ca.ts';
+import { takeLock, withLock } from '../../../wizard/dir/lock.ts';
+import { processIdentity } from '../../../wizard/dir/process-identity.ts';
+import { deploy, removeFromHosts } from '../../../wizard/operations/deploy/deploy.ts';
+import { addMember } from '../../../wizard/operations/members/add.ts';
+import { runCaRotation } from '../../../wizard/operations/rotation/rotate.ts';
+import type { Plan } from '../../../wizard/plan/plan.ts';
+import { defaultPlan } from '../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { testWorkspace } from '../../support/workspace.ts';
 
 test('users that are added at the same time are all there, and none of their kits is set aside', async (t) => {
   const cluster = await appliedCluster(t);

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, lstatSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/folders.js';
-import { main, quorate } from '../../support/quorate.js';
-import { asRoot } from '../../support/required-tools.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { main, quorate } from '../../support/quorate.ts';
+import { asRoot } from '../../support/required-tools.ts';
 
 const nobody = 65_534;
 const answers = 'version: 1\ncluster: { name: demo, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';

@@ -18,12 +18,12 @@ import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { authorityFiles } from '#pki';
-import type { NewAccessEvent } from '../../../wizard/access/history/events.js';
-import { openHistoryFile } from '../../../wizard/access/history/file.js';
-import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import type { NewAccessEvent } from '../../../wizard/access/history/events.ts';
+import { openHistoryFile } from '../../../wizard/access/history/file.ts';
+import { ciphertextOf, ensureSigningKey, readDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 /** Its members never run, so nothing is reached. */
 async function shared(t: ExecutionContext, key?: string) {

@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { temporaryFolder } from '../../support/folders.js';
-import { exits } from '../../support/kit-copies.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { mountNamespace, withMountNamespace } from '../../support/mounts.js';
-import { main } from '../../support/quorate.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { mountNamespace, withMountNamespace } from '../../support/mounts.ts';
+import { main } from '../../support/quorate.ts';
 
 /** A command, its exit code and its output. */
 const commands = [

@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { keepOutOfGit, refuseGitPaths } from '../../../wizard/dir/secret-outputs.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { exits } from '../../support/kit-copies.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
+import { keepOutOfGit, refuseGitPaths } from '../../../wizard/dir/secret-outputs.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const git = requires('git');
 const env = { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' };

@@ -2,10 +2,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import * as z from 'zod';
-import { readDeclaredAccess } from '../../../wizard/access/ever-declared.js';
-import { StateSection } from '../../../wizard/dir/state.js';
-import { migrateDir } from '../../../wizard/operations/migrations/dir-state.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { readDeclaredAccess } from '../../../wizard/access/ever-declared.ts';
+import { StateSection } from '../../../wizard/dir/state.ts';
+import { migrateDir } from '../../../wizard/operations/migrations/dir-state.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 const users = new StateSection('users', z.array(z.string()));
 

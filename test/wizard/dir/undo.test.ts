@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { silentReporter } from '../../../wizard/dir/session.js';
-import { undoOnFailure } from '../../../wizard/dir/undo.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { writeFiles } from '../doctor/settings/examine.js';
+import { silentReporter } from '../../../wizard/dir/session.ts';
+import { undoOnFailure } from '../../../wizard/dir/undo.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { writeFiles } from '../doctor/settings/examine.ts';
 
 const written = { 'quorate.yaml': 'plan', 'pki/ca.crl': 'list', 'users/root/root.key': 'key', 'state.json': 'new' };
 

@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
 import type { LedgerEntry } from '#pki';
-import { userCertificateFindings } from '../../../wizard/doctor/access.js';
-import { defaultPlan } from '../../../wizard/plan/plan.js';
+import { userCertificateFindings } from '../../../wizard/doctor/access.ts';
+import { defaultPlan } from '../../../wizard/plan/plan.ts';
 
 const names = ['ok', 'a b', "it's", 'a\u001b[1m7', 'é\u202ex', '$(id)`id`\\', '%s%n', '-x\u0001'];
 

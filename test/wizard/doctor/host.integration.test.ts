@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, chownSync, utimesSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
-import { appliedCluster, plannedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { mountNamespace, withMountNamespace } from '../../support/mounts.js';
-import { main } from '../../support/quorate.js';
-import { asRoot, requires } from '../../support/required-tools.js';
+import type { DoctorFinding } from '../../../wizard/doctor/finding.ts';
+import { appliedCluster, plannedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { mountNamespace, withMountNamespace } from '../../support/mounts.ts';
+import { main } from '../../support/quorate.ts';
+import { asRoot, requires } from '../../support/required-tools.ts';
 
 // What is wrong with a folder and the machine that it is on, through the command.
 

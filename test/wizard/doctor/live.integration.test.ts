@@ -2,19 +2,19 @@ import { appendFileSync, chmodSync, mkdirSync, readFileSync, renameSync, writeFi
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import type { DoctorFinding } from '../../../wizard/doctor/finding.js';
-import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.js';
-import { testEngine } from '../../support/engines.js';
-import { startEtcd } from '../../support/etcd.js';
-import { etcdctlFor } from '../../support/etcdctl.js';
-import { runDoctor } from '../../support/final-checks/doctor.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { appliedCluster, type TestCluster } from '../../support/local-cluster.js';
-import { execute as run } from '../../support/programs.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { until } from '../../support/wait.js';
+import type { DoctorFinding } from '../../../wizard/doctor/finding.ts';
+import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.ts';
+import { testEngine } from '../../support/engines.ts';
+import { startEtcd } from '../../support/etcd.ts';
+import { etcdctlFor } from '../../support/etcdctl.ts';
+import { runDoctor } from '../../support/final-checks/doctor.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { appliedCluster, type TestCluster } from '../../support/local-cluster.ts';
+import { execute as run } from '../../support/programs.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { until } from '../../support/wait.ts';
 
 const engine = testEngine();
 

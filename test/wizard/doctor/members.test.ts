@@ -7,9 +7,9 @@ import {
   membershipFindings,
   otherEndpoints,
   statusFindings,
-} from '../../../wizard/doctor/members.js';
-import { diskFindings, parseMetrics, percentile99, quotaFindings } from '../../../wizard/doctor/metrics.js';
-import { samplePlan } from '../../support/plans.js';
+} from '../../../wizard/doctor/members.ts';
+import { diskFindings, parseMetrics, percentile99, quotaFindings } from '../../../wizard/doctor/metrics.ts';
+import { samplePlan } from '../../support/plans.ts';
 
 // What can't be planted in a real cluster in a moment: judged from what members would say.
 

@@ -2,14 +2,14 @@
 
 import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
-import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { runHere, runHint } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { examine, problemsOf } from './settings/examine.js';
-import { forClient, forServer, type Tutorial, tutorial } from './tutorial.js';
+import { serverCertificateRepairSteps } from '../../../wizard/certificates/verify/repair.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { runHere, runHint } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { examine, problemsOf } from './settings/examine.ts';
+import { forClient, forServer, type Tutorial, tutorial } from './tutorial.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { exits } from '../../support/kit-copies.js';
-import { appliedCluster } from '../../support/local-cluster.js';
+import { exits } from '../../support/kit-copies.ts';
+import { appliedCluster } from '../../support/local-cluster.ts';
 
 test('a certificate that was revoked on purpose stays one note during and after rotations', async (t) => {
   const cluster = await appliedCluster(t);

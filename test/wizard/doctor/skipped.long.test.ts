@@ -4,15 +4,15 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { authorityFiles } from '#pki';
-import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.js';
-import { toDoctorReport } from '../../../wizard/doctor/skipped.js';
-import type { SkippedCheck } from '../../../wizard/util/errors/skipped.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { appliedCluster, plannedCluster } from '../../support/local-cluster.js';
-import { main, runHere } from '../../support/quorate.js';
-import { asRoot, requires } from '../../support/required-tools.js';
-import { examine, type Files } from './settings/examine.js';
-import { forClient, forServer, tutorial } from './tutorial.js';
+import { missingMetricFindings, parseMetrics } from '../../../wizard/doctor/metrics.ts';
+import { toDoctorReport } from '../../../wizard/doctor/skipped.ts';
+import type { SkippedCheck } from '../../../wizard/util/errors/skipped.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { appliedCluster, plannedCluster } from '../../support/local-cluster.ts';
+import { main, runHere } from '../../support/quorate.ts';
+import { asRoot, requires } from '../../support/required-tools.ts';
+import { examine, type Files } from './settings/examine.ts';
+import { forClient, forServer, tutorial } from './tutorial.ts';
 
 const linesOf = (skipped: readonly SkippedCheck[]): string =>
   skipped.map(({ where, check, why }) => `${where}: ${check} (${why})`).join('\n');

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Server, ServerCredentials, type ServiceDefinition } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../cluster/wire/generated/messages.js';
-import { runHere } from '../../support/quorate.js';
+import { runHere } from '../../support/quorate.ts';
 
 // Endpoints that are no honest members: doctor ends, in time, and no terminal obeys what they say.
 

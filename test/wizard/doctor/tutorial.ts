@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { isAllowed } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePorts } from '../../support/ports.js';
-import { shell } from '../../support/shell.js';
+import { isAllowed } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePorts } from '../../support/ports.ts';
+import { shell } from '../../support/shell.ts';
 
 /** Shell functions: `ca NAME`, and `leaf NAME CA [COMMON-NAME [EXTENSIONS [DAYS]]]`. */
 const functions = `set -e; umask 077

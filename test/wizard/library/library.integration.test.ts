@@ -1,16 +1,16 @@
 import { existsSync, readFileSync } from 'node:fs';
 import test from 'ava';
-import { connect, openCluster } from '../../../wizard/index.js';
-import { testEngine } from '../../support/engines.js';
-import { asUser, etcdctlFor } from '../../support/etcdctl.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { execute } from '../../support/programs.js';
-import { requires } from '../../support/required-tools.js';
-import { eventually } from '../../support/wait.js';
+import { connect, openCluster } from '../../../wizard/index.ts';
+import { testEngine } from '../../support/engines.ts';
+import { asUser, etcdctlFor } from '../../support/etcdctl.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { execute } from '../../support/programs.ts';
+import { requires } from '../../support/required-tools.ts';
+import { eventually } from '../../support/wait.ts';
 
 const engine = testEngine();
 
-const library = new URL('../../../bundle/index.js', import.meta.url);
+const library = new URL('../../../dist/bundle/index.js', import.meta.url);
 
 requires('etcd', 'etcdctl').test(
   `a program starts and changes a cluster, and prints nothing (${engine})`,

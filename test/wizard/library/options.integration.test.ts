@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import * as library from '../../../wizard/index.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { eventually } from '../../support/wait.js';
+import * as library from '../../../wizard/index.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { eventually } from '../../support/wait.ts';
 
 /** Calls a function as JavaScript would, without its types. */
 const callOf = async (target: object, name: string, ...args: readonly unknown[]): Promise<unknown> =>

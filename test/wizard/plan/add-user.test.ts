@@ -1,11 +1,11 @@
 import test from 'ava';
-import { withRole, withUser } from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import type { User } from '../../../wizard/plan/plan.js';
-import { printPlan } from '../../../wizard/plan/print.js';
-import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
-import { fc } from '../../support/fast-check.js';
-import { samplePlan } from '../../support/plans.js';
+import { withRole, withUser } from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import type { User } from '../../../wizard/plan/plan.ts';
+import { printPlan } from '../../../wizard/plan/print.ts';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.ts';
+import { fc } from '../../support/fast-check.ts';
+import { samplePlan } from '../../support/plans.ts';
 
 const head = `version: 1 # the first
 cluster: { name: demo }   # as it was written

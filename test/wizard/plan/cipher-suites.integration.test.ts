@@ -2,11 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import test from 'ava';
 import { classicalKeyTypes } from '#pki';
-import { parsePlan } from '../../../wizard/plan/parse.js';
-import { cipherSuites } from '../../../wizard/plan/values.js';
-import type { WizardError } from '../../../wizard/util/errors/errors.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
+import { parsePlan } from '../../../wizard/plan/parse.ts';
+import { cipherSuites } from '../../../wizard/plan/values.ts';
+import type { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
 
 const ecdsa = 'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256';
 const rsa = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256';

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { withGrants, withoutRole, withPermissions, withRole } from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { activeRoles } from '../../../wizard/plan/until.js';
+import { withGrants, withoutRole, withPermissions, withRole } from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { activeRoles } from '../../../wizard/plan/until.ts';
 
 const head = 'version: 1\ncluster: { name: demo }\nmembers: [{ name: m1, host: 127.0.0.1 }]\n';
 

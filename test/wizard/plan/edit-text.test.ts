@@ -6,9 +6,9 @@ import {
   withPortal,
   withRole,
   withUser,
-} from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
+} from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.ts';
 
 const head = `version: 1
 cluster: { name: demo }   # as it was written

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { applyFieldEdits, parseAssignment, splitAssignments } from '../../../wizard/plan/field-edits.js';
-import { defaultPlan } from '../../../wizard/plan/plan.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { valueAt } from '../../../wizard/util/input.js';
+import { applyFieldEdits, parseAssignment, splitAssignments } from '../../../wizard/plan/field-edits.ts';
+import { defaultPlan } from '../../../wizard/plan/plan.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { valueAt } from '../../../wizard/util/input.ts';
 
 const edit = (text: string): unknown => applyFieldEdits(defaultPlan, splitAssignments(text).map(parseAssignment));
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { withoutUser, withPortal, withUser } from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
+import { withoutUser, withPortal, withUser } from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
 
 const head = `version:   1   # aligned\ncluster:\n    name: 'demo'\n\n\nmembers:\n-   name: m1\n    host: 127.0.0.1\n`;
 const value = { version: 1, cluster: { name: 'demo' }, members: [{ name: 'm1', host: '127.0.0.1' }] };

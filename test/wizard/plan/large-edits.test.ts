@@ -1,6 +1,6 @@
 import test from 'ava';
-import { withGrants, withoutRole, withoutUser, withPermissions, withUser } from '../../../wizard/plan/edit-text.js';
-import { largeYamlLength } from '../../../wizard/plan/yaml-text.js';
+import { withGrants, withoutRole, withoutUser, withPermissions, withUser } from '../../../wizard/plan/edit-text.ts';
+import { largeYamlLength } from '../../../wizard/plan/yaml-text.ts';
 
 const plans = {
   'in the usual form': `access:

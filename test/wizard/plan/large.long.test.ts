@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { stringify } from 'yaml';
-import { parseAccessDeclaration } from '../../../wizard/access/export.js';
-import { withUser } from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { readPlanSource } from '../../../wizard/plan/source.js';
-import { largeYamlLength, readYamlValue } from '../../../wizard/plan/yaml-text.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { parseAccessDeclaration } from '../../../wizard/access/export.ts';
+import { withUser } from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { readPlanSource } from '../../../wizard/plan/source.ts';
+import { largeYamlLength, readYamlValue } from '../../../wizard/plan/yaml-text.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 const repeated = (count: number, entry: (at: number) => string): string =>
   Array.from({ length: count }, (_, at) => entry(at)).join('');
@@ -40,7 +40,7 @@ const mistaken: readonly (readonly [title: string, text: string, RegExp])[] = [
   ['prose', 'version: and so on '.repeat(200_000), /quorate\.yaml/],
 ];
 
-const bundle = fileURLToPath(new URL('../../../bundle/main.js', import.meta.url));
+const bundle = fileURLToPath(new URL('../../../dist/bundle/main.js', import.meta.url));
 
 for (const [title, text, expected] of mistaken) {
   test(`${title} in a large file are reported within a 64 MB heap`, (t) => {

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { checkConfusableName, confusableSkeleton } from '../../../wizard/plan/look-alikes.js';
-import { parsePlan } from '../../../wizard/plan/parse.js';
-import { userNameRule } from '../../../wizard/plan/rules.js';
-import { fc } from '../../support/fast-check.js';
+import { checkConfusableName, confusableSkeleton } from '../../../wizard/plan/look-alikes.ts';
+import { parsePlan } from '../../../wizard/plan/parse.ts';
+import { userNameRule } from '../../../wizard/plan/rules.ts';
+import { fc } from '../../support/fast-check.ts';
 
 for (const name of [
   'app',

@@ -1,11 +1,11 @@
 import test from 'ava';
 import { parse } from 'yaml';
-import { describeEdits, listEditedFields } from '../../../wizard/plan/differences.js';
-import { mergeEdits } from '../../../wizard/plan/merge.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { revisionOf, withRevision } from '../../../wizard/plan/revision.js';
-import { withFieldsFrom } from '../../../wizard/plan/selected-fields.js';
-import { fc } from '../../support/fast-check.js';
+import { describeEdits, listEditedFields } from '../../../wizard/plan/differences.ts';
+import { mergeEdits } from '../../../wizard/plan/merge.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { revisionOf, withRevision } from '../../../wizard/plan/revision.ts';
+import { withFieldsFrom } from '../../../wizard/plan/selected-fields.ts';
+import { fc } from '../../support/fast-check.ts';
 
 type Case = readonly [title: string, base: string, ours: string, theirs: string, merged: string, conflict?: string];
 

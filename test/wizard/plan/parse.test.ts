@@ -1,10 +1,10 @@
 import test from 'ava';
-import { withUser } from '../../../wizard/plan/edit-text.js';
-import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
-import { defaultPlan, usersOf } from '../../../wizard/plan/plan.js';
-import { printPlan } from '../../../wizard/plan/print.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { formatPlanFinding } from '../../../wizard/util/errors/finding.js';
+import { withUser } from '../../../wizard/plan/edit-text.ts';
+import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.ts';
+import { defaultPlan, usersOf } from '../../../wizard/plan/plan.ts';
+import { printPlan } from '../../../wizard/plan/print.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { formatPlanFinding } from '../../../wizard/util/errors/finding.ts';
 
 const contract = `version: 1
 cluster:

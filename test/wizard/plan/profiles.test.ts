@@ -1,9 +1,9 @@
 import test from 'ava';
 import { leafProfiles, profileProblems, resolveProfile } from '#pki';
-import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
-import { printPlan } from '../../../wizard/plan/print.js';
-import { findProfile } from '../../../wizard/plan/profiles.js';
-import { fc } from '../../support/fast-check.js';
+import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.ts';
+import { printPlan } from '../../../wizard/plan/print.ts';
+import { findProfile } from '../../../wizard/plan/profiles.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const planWith = (profile: object) => ({
   version: 1,

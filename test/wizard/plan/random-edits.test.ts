@@ -1,7 +1,7 @@
 import test from 'ava';
 import { parse } from 'yaml';
-import { withValue } from '../../../wizard/plan/yaml-edit.js';
-import { fc } from '../../support/fast-check.js';
+import { withValue } from '../../../wizard/plan/yaml-edit.ts';
+import { fc } from '../../support/fast-check.ts';
 
 interface Entry {
   readonly name: string;

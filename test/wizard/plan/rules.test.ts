@@ -1,6 +1,6 @@
 import test from 'ava';
-import { keyRange, prefixEnd } from '../../../wizard/plan/permissions.js';
-import { localPorts } from '../../../wizard/plan/plan.js';
+import { keyRange, prefixEnd } from '../../../wizard/plan/permissions.ts';
+import { localPorts } from '../../../wizard/plan/plan.ts';
 import {
   hostRule,
   imageRule,
@@ -9,7 +9,7 @@ import {
   roleNameRule,
   userNameRule,
   type ValidationRule,
-} from '../../../wizard/plan/rules.js';
+} from '../../../wizard/plan/rules.ts';
 
 const table = <T>(kind: string, rule: ValidationRule<T>, fine: readonly T[], refused: readonly T[]): void => {
   for (const value of fine) {

@@ -1,8 +1,8 @@
 import test from 'ava';
-import { parseAssignment } from '../../../wizard/plan/field-edits.js';
-import { applyTypedEdits } from '../../../wizard/plan/typed-edits.js';
-import { withValue } from '../../../wizard/plan/yaml-edit.js';
-import { readYamlValue } from '../../../wizard/plan/yaml-text.js';
+import { parseAssignment } from '../../../wizard/plan/field-edits.ts';
+import { applyTypedEdits } from '../../../wizard/plan/typed-edits.ts';
+import { withValue } from '../../../wizard/plan/yaml-edit.ts';
+import { readYamlValue } from '../../../wizard/plan/yaml-text.ts';
 
 const plan = `version: 1
 cluster:

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { runtimeFor } from '../../../wizard/members/runtime/runtimes.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
+import { runtimeFor } from '../../../wizard/members/runtime/runtimes.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
 
 const planText = (cluster: string, member = ''): string => `version: 1
 cluster: { name: demo, ${cluster} }

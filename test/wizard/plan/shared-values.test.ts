@@ -8,8 +8,8 @@ import {
   withPermissions,
   withUser,
   withUserFields,
-} from '../../../wizard/plan/edit-text.js';
-import { fc } from '../../support/fast-check.js';
+} from '../../../wizard/plan/edit-text.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const read = (text: string) => parse(text, { merge: true, maxAliasCount: -1 });
 

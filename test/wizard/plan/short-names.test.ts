@@ -2,8 +2,8 @@
 
 import test from 'ava';
 import * as z from 'zod';
-import { type FieldSchema, findField, formatFieldPath } from '../../../wizard/plan/field-paths.js';
-import { planSchema } from '../../../wizard/plan/schema.js';
+import { type FieldSchema, findField, formatFieldPath } from '../../../wizard/plan/field-paths.ts';
+import { planSchema } from '../../../wizard/plan/schema.ts';
 
 /** The last part of each path is enough for `--set`. */
 const pinned = `

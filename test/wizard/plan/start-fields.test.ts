@@ -1,6 +1,6 @@
 import test from 'ava';
 import { parse } from 'yaml';
-import { withEarlierStartFields } from '../../../wizard/plan/start-fields.js';
+import { withEarlierStartFields } from '../../../wizard/plan/start-fields.ts';
 
 const earlier = `version: 1
 cluster:

@@ -1,13 +1,13 @@
 import test from 'ava';
-import type { FlagType } from '../../../wizard/members/engine/etcd-flags.js';
-import { etcdFlags } from '../../../wizard/members/engine/etcd-flags.js';
-import { memberSettings } from '../../../wizard/members/runtime/member-settings.js';
-import { shareDirectives } from '../../../wizard/operations/takeover/kept-directives.js';
-import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.js';
-import { fromArguments, fromEnvironment, fromUnit } from '../../../wizard/operations/takeover/old-settings.js';
-import { withClusterDirectives, withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import type { Member } from '../../../wizard/plan/plan.js';
+import type { FlagType } from '../../../wizard/members/engine/etcd-flags.ts';
+import { etcdFlags } from '../../../wizard/members/engine/etcd-flags.ts';
+import { memberSettings } from '../../../wizard/members/runtime/member-settings.ts';
+import { shareDirectives } from '../../../wizard/operations/takeover/kept-directives.ts';
+import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.ts';
+import { fromArguments, fromEnvironment, fromUnit } from '../../../wizard/operations/takeover/old-settings.ts';
+import { withClusterDirectives, withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import type { Member } from '../../../wizard/plan/plan.ts';
 
 const before =
   'version: 1\ncluster: { name: a, engine: etcd, run: systemd }\nmembers: [{ name: m1, host: 10.0.0.1 }]\n';

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { resolveEndDate } from '../../../wizard/plan/until.js';
+import { resolveEndDate } from '../../../wizard/plan/until.ts';
 
 const now = new Date('2030-01-31T12:00:00Z');
 

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { freePort } from '../../support/ports.js';
-import { prepared } from '../../support/prepared-cluster.js';
+import { freePort } from '../../support/ports.ts';
+import { prepared } from '../../support/prepared-cluster.ts';
 
 test('a background portal is restarted only if another build has started it', async (t) => {
   const { cluster, runOk } = await prepared(t, {});

@@ -2,14 +2,14 @@
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../support/folders.js';
-import { main } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shared } from '../../support/shared-fixture.js';
-import { shell } from '../../support/shell.js';
-import { answer, openPane } from '../../support/tmux.js';
-import { writes } from './kits.js';
-import { runningPortal } from './portal.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shared } from '../../support/shared-fixture.ts';
+import { shell } from '../../support/shell.ts';
+import { answer, openPane } from '../../support/tmux.ts';
+import { writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const sharedPortal = shared(runningPortal);
 const schedulers = ['crontab', 'systemctl', 'launchctl'];

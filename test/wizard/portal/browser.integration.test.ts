@@ -5,17 +5,17 @@ import type { ExecutionContext } from 'ava';
 import type { BrowserContext, Page } from 'playwright-core';
 import { defaultKeyType } from '#pki';
 import { quoteShell } from '#templates';
-import { kitFolderName } from '../../../wizard/operations/portal/kit-name.js';
-import { browserWindow } from '../../support/chromium.js';
-import { testEngine } from '../../support/engines.js';
-import { keyTypesIn } from '../../support/keys.js';
-import { main } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shared } from '../../support/shared-fixture.js';
-import { shell } from '../../support/shell.js';
-import { answer, openPane } from '../../support/tmux.js';
-import { fileOf, pageKitFolder, runOk, runPageLines, saveDownload, writes } from './kits.js';
-import { type Invitation, runningPortal, type TestPortal } from './portal.js';
+import { kitFolderName } from '../../../wizard/operations/portal/kit-name.ts';
+import { browserWindow } from '../../support/chromium.ts';
+import { testEngine } from '../../support/engines.ts';
+import { keyTypesIn } from '../../support/keys.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shared } from '../../support/shared-fixture.ts';
+import { shell } from '../../support/shell.ts';
+import { answer, openPane } from '../../support/tmux.ts';
+import { fileOf, pageKitFolder, runOk, runPageLines, saveDownload, writes } from './kits.ts';
+import { type Invitation, runningPortal, type TestPortal } from './portal.ts';
 
 const engine = testEngine();
 

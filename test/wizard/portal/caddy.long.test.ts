@@ -2,15 +2,15 @@
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { manualPath } from '../../../wizard/version.js';
-import { isAllowed } from '../../support/etcdctl.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { startProgram } from '../../support/programs.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { until } from '../../support/wait.js';
-import { runningPortal } from './portal.js';
+import { manualPath } from '../../../wizard/version.ts';
+import { isAllowed } from '../../support/etcdctl.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { startProgram } from '../../support/programs.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { until } from '../../support/wait.ts';
+import { runningPortal } from './portal.ts';
 
 const globalOptions = `{
   admin off

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { portalHere } from './here.js';
-import { canRenew, fails, invitationOf, joinWith, runOk, snapshotOf, writes } from './kits.js';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { portalHere } from './here.ts';
+import { canRenew, fails, invitationOf, joinWith, runOk, snapshotOf, writes } from './kits.ts';
 
 requires('etcdctl', 'curl', 'openssl').test(
   'an end date from a spreadsheet outlasts further invitations',

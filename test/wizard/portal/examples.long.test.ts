@@ -1,9 +1,9 @@
-import { rootClient } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { inKit } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { fileOf, invitationOf, type Kit, runOk } from './kits.js';
+import { rootClient } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { inKit } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { fileOf, invitationOf, type Kit, runOk } from './kits.ts';
 
 const key = '/config/version';
 const roles = {

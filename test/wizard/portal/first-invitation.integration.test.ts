@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { parse } from 'yaml';
-import { appliedCluster } from '../../support/local-cluster.js';
-import { freePorts } from '../../support/ports.js';
-import { main } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { answer, choose, openPane } from '../../support/tmux.js';
-import { eventually } from '../../support/wait.js';
-import { runOk } from './kits.js';
+import { appliedCluster } from '../../support/local-cluster.ts';
+import { freePorts } from '../../support/ports.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { answer, choose, openPane } from '../../support/tmux.ts';
+import { eventually } from '../../support/wait.ts';
+import { runOk } from './kits.ts';
 
 requires('tmux', 'etcdctl', 'curl', 'prometheus').test(
   'an invitation starts the portal, which is monitored, and stops with the members',

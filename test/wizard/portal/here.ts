@@ -1,12 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { journalFolderIn } from '../../../wizard/access/records/journal.js';
-import { Portal } from '../../../wizard/portal/server/portal.js';
-import { servePortal } from '../../../wizard/portal/server/server.js';
-import { appliedCluster, type ClusterOptions } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { runOk } from './kits.js';
-import type { TestPortal } from './portal.js';
+import { journalFolderIn } from '../../../wizard/access/records/journal.ts';
+import { Portal } from '../../../wizard/portal/server/portal.ts';
+import { servePortal } from '../../../wizard/portal/server/server.ts';
+import { appliedCluster, type ClusterOptions } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { runOk } from './kits.ts';
+import type { TestPortal } from './portal.ts';
 
 export interface PortalHere extends Pick<TestPortal, 'cluster' | 'home' | 'url' | 'events'> {
   readonly portal: Portal;

@@ -1,10 +1,10 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { toCsv } from '../../../wizard/access/history/csv.js';
-import { readInvitees } from '../../../wizard/portal/invitees-csv.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { temporaryFolder } from '../../support/folders.js';
+import { toCsv } from '../../../wizard/access/history/csv.ts';
+import { readInvitees } from '../../../wizard/portal/invitees-csv.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { temporaryFolder } from '../../support/folders.ts';
 
 function read(t: ExecutionContext, content: string | Buffer, warnings: string[] = []) {
   const path = join(temporaryFolder(t), 'people.csv');

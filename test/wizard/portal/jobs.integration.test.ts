@@ -2,17 +2,17 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import test from 'ava';
 import { generateKeyPair, UnsecuredJWT } from 'jose';
-import { portalLink } from '../../../wizard/operations/portal/contact.js';
-import { curlOptions } from '../../../wizard/operations/portal/script.js';
-import { matchesPattern } from '../../../wizard/portal/enrolment/token.js';
-import { testEngine } from '../../support/engines.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { fails, fileOf, isRejected, runOk, writes } from './kits.js';
-import { tokenIssuer } from './token-issuer.js';
+import { portalLink } from '../../../wizard/operations/portal/contact.ts';
+import { curlOptions } from '../../../wizard/operations/portal/script.ts';
+import { matchesPattern } from '../../../wizard/portal/enrolment/token.ts';
+import { testEngine } from '../../support/engines.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { fails, fileOf, isRejected, runOk, writes } from './kits.ts';
+import { tokenIssuer } from './token-issuer.ts';
 
 const engine = testEngine();
 

@@ -1,14 +1,14 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { bothEngines } from '../../support/engines.js';
-import { etcdctlAs, isAllowed } from '../../support/etcdctl.js';
-import { execute } from '../../support/programs.js';
-import { quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { inKit, shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import { type Invitation, runningPortal, type TestPortal } from './portal.js';
+import { bothEngines } from '../../support/engines.ts';
+import { etcdctlAs, isAllowed } from '../../support/etcdctl.ts';
+import { execute } from '../../support/programs.ts';
+import { quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { inKit, shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import { type Invitation, runningPortal, type TestPortal } from './portal.ts';
 
 const joining = ({ home }: TestPortal, { link, code, name }: Invitation, folder = name) =>
   quorate(['join', link, '--code-env', 'CODE', '--out', join(home, folder)], '', { CODE: code });

@@ -4,11 +4,11 @@ import { generateKeyPairSync } from 'node:crypto';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { invite } from '../../../wizard/portal/invite.js';
-import { Portal } from '../../../wizard/portal/server/portal.js';
-import { freePort } from '../../support/ports.js';
-import { runHere } from '../../support/quorate.js';
-import { recordPlan } from '../../support/record.js';
+import { invite } from '../../../wizard/portal/invite.ts';
+import { Portal } from '../../../wizard/portal/server/portal.ts';
+import { freePort } from '../../support/ports.ts';
+import { runHere } from '../../support/quorate.ts';
+import { recordPlan } from '../../support/record.ts';
 import {
   createContext,
   createPlan,
@@ -17,7 +17,7 @@ import {
   prepareDir,
   startStore,
   writePlan,
-} from '../decisions/fixtures.js';
+} from '../decisions/fixtures.ts';
 
 const access = { roles: [{ name: 'dev', permissions: [{ access: 'read', prefix: '/dev/' }] }] };
 const copyDir = prepareDir(createPlan({ access }));

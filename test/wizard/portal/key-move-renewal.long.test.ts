@@ -1,11 +1,11 @@
 import { rmSync } from 'node:fs';
-import { keyTypesIn } from '../../support/keys.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { beginMove, lockouts, withOldScript } from './key-move.js';
-import { canRenew, invitationOf, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.js';
+import { keyTypesIn } from '../../support/keys.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { beginMove, lockouts, withOldScript } from './key-move.ts';
+import { canRenew, invitationOf, inviteAndJoin, isRejected, jsonOf, runOk, writes } from './kits.ts';
 
 requires('etcdctl', 'curl', 'openssl', 'git').test(
   'kits move to P-384 when they renew, and users with an old script are named before the old CA ends',

@@ -1,19 +1,19 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { chmodSync, cpSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
-import { noncePath, renewalRequestText, signedRenewalPath, signText } from '../../../wizard/portal/signed-renewal.js';
-import { testEngine } from '../../support/engines.js';
-import { endsBroken, exposesSecrets } from '../../support/final-checks/index.js';
-import { keyTypesIn } from '../../support/keys.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { beginMove, lockouts } from './key-move.js';
-import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, type Kit, runOk, signedIn, writes } from './kits.js';
-import { runningPortal } from './portal.js';
-import { runningProvider } from './provider.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.ts';
+import { noncePath, renewalRequestText, signedRenewalPath, signText } from '../../../wizard/portal/signed-renewal.ts';
+import { testEngine } from '../../support/engines.ts';
+import { endsBroken, exposesSecrets } from '../../support/final-checks/index.ts';
+import { keyTypesIn } from '../../support/keys.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { beginMove, lockouts } from './key-move.ts';
+import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, type Kit, runOk, signedIn, writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
+import { runningProvider } from './provider.ts';
 
 const engine = testEngine();
 

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { exits } from '../../support/kit-copies.js';
-import type { TestCluster } from '../../support/local-cluster.js';
-import type { Kit } from './kits.js';
+import { exits } from '../../support/kit-copies.ts';
+import type { TestCluster } from '../../support/local-cluster.ts';
+import type { Kit } from './kits.ts';
 
 /** Gives a kit the script of release 0.4.0, which can't replace a key. */
 export function withOldScript(kit: Kit): Kit {

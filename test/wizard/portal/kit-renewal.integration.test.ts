@@ -2,13 +2,13 @@
 
 import { chmodSync, chownSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/folders.js';
-import { runHere, start } from '../../support/quorate.js';
-import { asRoot, requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { until } from '../../support/wait.js';
-import { portalHere } from './here.js';
-import { fileOf, inviteAndJoin, writes } from './kits.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { runHere, start } from '../../support/quorate.ts';
+import { asRoot, requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { until } from '../../support/wait.ts';
+import { portalHere } from './here.ts';
+import { fileOf, inviteAndJoin, writes } from './kits.ts';
 
 const tools = ['etcdctl', 'curl', 'openssl'];
 const nobody = 65_534;

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { Download } from 'playwright-core';
 import { quoteShell } from '#templates';
-import { isAllowed } from '../../support/etcdctl.js';
-import type { TestCluster } from '../../support/local-cluster.js';
-import { runHere } from '../../support/quorate.js';
-import { type ShellResult, shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import type { TestPortal as AnyPortal, Invitation } from './portal.js';
-import { pathWithSchedulers } from './scheduler-stand-ins.js';
+import { isAllowed } from '../../support/etcdctl.ts';
+import type { TestCluster } from '../../support/local-cluster.ts';
+import { runHere } from '../../support/quorate.ts';
+import { type ShellResult, shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import type { TestPortal as AnyPortal, Invitation } from './portal.ts';
+import { pathWithSchedulers } from './scheduler-stand-ins.ts';
 
 type TestPortal = Pick<AnyPortal, 'cluster' | 'home' | 'url'>;
 

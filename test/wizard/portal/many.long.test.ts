@@ -1,12 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { parseInvitationLink } from '../../../wizard/operations/portal/contact.js';
-import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
-import { submitInvitationCode } from '../../../wizard/portal/client/join.js';
-import { hashCode, newId } from '../../../wizard/portal/codes.js';
-import { mapConcurrent } from '../../../wizard/util/concurrent.js';
-import { rootClient } from '../../support/local-cluster.js';
-import { recordsOf, runningPortal } from './portal.js';
+import { parseInvitationLink } from '../../../wizard/operations/portal/contact.ts';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.ts';
+import { submitInvitationCode } from '../../../wizard/portal/client/join.ts';
+import { hashCode, newId } from '../../../wizard/portal/codes.ts';
+import { mapConcurrent } from '../../../wizard/util/concurrent.ts';
+import { rootClient } from '../../support/local-cluster.ts';
+import { recordsOf, runningPortal } from './portal.ts';
 
 const people = 100;
 const atOnce = 5;

@@ -1,10 +1,10 @@
-import { temporaryFolder } from '../../support/folders.js';
-import { keyTypesIn } from '../../support/keys.js';
-import { exits } from '../../support/kit-copies.js';
-import { requires } from '../../support/required-tools.js';
-import { portalHere } from './here.js';
-import { beginMove } from './key-move.js';
-import { canRenew, inviteAndJoin } from './kits.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { keyTypesIn } from '../../support/keys.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { requires } from '../../support/required-tools.ts';
+import { portalHere } from './here.ts';
+import { beginMove } from './key-move.ts';
+import { canRenew, inviteAndJoin } from './kits.ts';
 
 requires('etcdctl', 'curl', 'openssl').serial(
   'what has missed a move to P-384 is named until it is replaced',

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { requires } from '../../support/required-tools.js';
-import { inKit, shell } from '../../support/shell.js';
-import { canRenew, fails, invitationOf, inviteAndJoin, joinWith, runOk, signedIn, writes } from './kits.js';
-import { runningPortal } from './portal.js';
-import { runningProvider } from './provider.js';
+import { requires } from '../../support/required-tools.ts';
+import { inKit, shell } from '../../support/shell.ts';
+import { canRenew, fails, invitationOf, inviteAndJoin, joinWith, runOk, signedIn, writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
+import { runningProvider } from './provider.ts';
 
 requires('etcdctl', 'curl', 'openssl').test(
   'a name that SSO or a request owns is not given to a second user',

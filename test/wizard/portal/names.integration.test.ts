@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { workshop } from '../../pki/workshop.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { runningPortal } from './portal.js';
+import { workshop } from '../../pki/workshop.ts';
+import { quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { runningPortal } from './portal.ts';
 
 // A user has the same name for the portal and for commands as for the store: the last common name, as it is written.
 

@@ -1,11 +1,11 @@
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { curlOptions } from '../../../wizard/operations/portal/script.js';
-import { endsBroken } from '../../support/final-checks/index.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { type PortalHere, portalHere } from './here.js';
-import { fails, runOk } from './kits.js';
+import { curlOptions } from '../../../wizard/operations/portal/script.ts';
+import { endsBroken } from '../../support/final-checks/index.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { type PortalHere, portalHere } from './here.ts';
+import { fails, runOk } from './kits.ts';
 
 const { test } = requires('curl', 'openssl');
 

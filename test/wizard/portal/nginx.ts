@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { tryConnect } from '../../../wizard/members/client/transport.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { eventually } from '../../support/wait.js';
-import { localCertificate } from './company-ca.js';
+import { tryConnect } from '../../../wizard/members/client/transport.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { eventually } from '../../support/wait.ts';
+import { localCertificate } from './company-ca.ts';
 
 /**
  * nginx with a certificate of its own, which passes /etcd/ on as docs/how-to/portal.md says.

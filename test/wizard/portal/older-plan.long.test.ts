@@ -1,13 +1,13 @@
 import { cpSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { withoutUser } from '../../../wizard/plan/edit-text.js';
-import { revisionOf, withRevision } from '../../../wizard/plan/revision.js';
-import { exits } from '../../support/kit-copies.js';
-import { main } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { openPane, reply } from '../../support/tmux.js';
-import { canRenew, inviteAndJoin, isRejected, joinWith, runOk, writes } from './kits.js';
-import { runningPortal } from './portal.js';
+import { withoutUser } from '../../../wizard/plan/edit-text.ts';
+import { revisionOf, withRevision } from '../../../wizard/plan/revision.ts';
+import { exits } from '../../support/kit-copies.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { openPane, reply } from '../../support/tmux.ts';
+import { canRenew, inviteAndJoin, isRejected, joinWith, runOk, writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const withoutPortal = (plan: string): string => plan.replace(/^portal: .*\n/m, '');
 

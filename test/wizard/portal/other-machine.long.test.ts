@@ -1,13 +1,13 @@
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/folders.js';
-import { copyOut } from '../../support/kit-copies.js';
-import { checkAndStopAtEnd } from '../../support/local-cluster.js';
-import { createLink } from '../../support/network-link.js';
-import { execute } from '../../support/programs.js';
-import { main, runHere } from '../../support/quorate.js';
-import { asRoot } from '../../support/required-tools.js';
-import { inKit } from '../../support/shell.js';
-import { answer, openPane } from '../../support/tmux.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { copyOut } from '../../support/kit-copies.ts';
+import { checkAndStopAtEnd } from '../../support/local-cluster.ts';
+import { createLink } from '../../support/network-link.ts';
+import { execute } from '../../support/programs.ts';
+import { main, runHere } from '../../support/quorate.ts';
+import { asRoot } from '../../support/required-tools.ts';
+import { inKit } from '../../support/shell.ts';
+import { answer, openPane } from '../../support/tmux.ts';
 
 const quorate = `'${process.execPath}' '${main}'`;
 

@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { runningPortal } from './portal.js';
+import { quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { runningPortal } from './portal.ts';
 
 requires('openssl', 'curl').test(
   'a portal with a certificate from a trusted CA needs no pinned fingerprint',

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { portalPlacementAdvice } from '../../../wizard/operations/portal/placement.js';
-import { parsePlan } from '../../../wizard/plan/parse.js';
+import { portalPlacementAdvice } from '../../../wizard/operations/portal/placement.ts';
+import { parsePlan } from '../../../wizard/plan/parse.ts';
 
 function adviceFor(host: string, portal: object): Promise<string | undefined> {
   const source = { version: 1, cluster: { name: 'demo', run: 'systemd' }, members: [{ name: 'm1', host }], portal };

@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { ExecutionContext } from 'ava';
-import { PortalRecords } from '../../../wizard/access/records/invitations.js';
-import { deriveRecordKey, EncryptedStore } from '../../../wizard/access/records/sealed.js';
-import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { main } from '../../support/quorate.js';
+import { PortalRecords } from '../../../wizard/access/records/invitations.ts';
+import { deriveRecordKey, EncryptedStore } from '../../../wizard/access/records/sealed.ts';
+import { appliedCluster, type ClusterOptions, rootClient, type TestCluster } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { main } from '../../support/quorate.ts';
 
 /** An entry of `invitations` in the output of `quorate invite --json`. */
 export interface Invitation {

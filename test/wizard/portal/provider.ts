@@ -5,9 +5,9 @@ import { createServer } from 'node:https';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { Provider } from 'oidc-provider';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import type { SignInOfTest } from './portal.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import type { SignInOfTest } from './portal.ts';
 
 /** Somebody in the company's directory. */
 interface Employee {

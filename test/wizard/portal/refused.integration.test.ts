@@ -2,12 +2,12 @@ import { generateKeyPairSync, type KeyObject, X509Certificate } from 'node:crypt
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { ClusterError } from '#cluster';
-import { hashCode } from '../../../wizard/portal/codes.js';
-import { Portal } from '../../../wizard/portal/server/portal.js';
-import { appliedCluster, rootClient } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { requires } from '../../support/required-tools.js';
-import { recordsOf } from './portal.js';
+import { hashCode } from '../../../wizard/portal/codes.ts';
+import { Portal } from '../../../wizard/portal/server/portal.ts';
+import { appliedCluster, rootClient } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { requires } from '../../support/required-tools.ts';
+import { recordsOf } from './portal.ts';
 
 const code = 'ABCD-EFGH';
 const hourMs = 3_600_000;

@@ -1,12 +1,12 @@
 import { cpSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { keysWithPrefix } from '#cluster';
-import { testEngine } from '../../support/engines.js';
-import { rootClient, type TestCluster } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { writeState } from '../../support/state.js';
-import { canRenew, inviteAndJoin, isRejected, runOk, snapshotOf, statusOf, untilRenewed, writes } from './kits.js';
-import { runningPortal } from './portal.js';
+import { testEngine } from '../../support/engines.ts';
+import { rootClient, type TestCluster } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { writeState } from '../../support/state.ts';
+import { canRenew, inviteAndJoin, isRejected, runOk, snapshotOf, statusOf, untilRenewed, writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const engine = testEngine();
 

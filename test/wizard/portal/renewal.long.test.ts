@@ -1,16 +1,16 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { parsePlanText } from '../../../wizard/plan/parse.js';
-import { portalLockouts } from '../../../wizard/portal/lockouts.js';
-import { testEngine } from '../../support/engines.js';
-import type { TestCluster } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, runOk, untilRenewed, writes } from './kits.js';
-import { runningPortal } from './portal.js';
+import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { portalLockouts } from '../../../wizard/portal/lockouts.ts';
+import { testEngine } from '../../support/engines.ts';
+import type { TestCluster } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import { canRenew, fileOf, inviteAndJoin, isRejected, jsonOf, runOk, untilRenewed, writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const engine = testEngine();
 

@@ -1,11 +1,11 @@
 import { cpSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import { canRenew, isRejected, runOk, writes } from './kits.js';
-import { type Invitation, runningPortal } from './portal.js';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import { canRenew, isRejected, runOk, writes } from './kits.ts';
+import { type Invitation, runningPortal } from './portal.ts';
 
 /** Each returns its messages. */
 const ways: Readonly<Record<string, (home: string, invitation: Invitation) => Promise<string>>> = {

@@ -1,8 +1,8 @@
-import { etcdctlAs } from '../../support/etcdctl.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { runOk } from './kits.js';
+import { etcdctlAs } from '../../support/etcdctl.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { runOk } from './kits.ts';
 
 requires('etcd', 'etcdctl', 'curl').test('views of the request page share one read of the roles', async (t) => {
   const { cluster, url, clock } = await portalHere(t, { requests: { roles: ['writer'] } }, { engine: 'etcd' });

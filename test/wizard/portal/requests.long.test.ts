@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import test, { type ExecutionContext } from 'ava';
 import type { Page } from 'playwright-core';
-import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
-import { browserWindow } from '../../support/chromium.js';
-import { testEngine } from '../../support/engines.js';
-import { rootClient } from '../../support/local-cluster.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.ts';
+import { browserWindow } from '../../support/chromium.ts';
+import { testEngine } from '../../support/engines.ts';
+import { rootClient } from '../../support/local-cluster.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
 import {
   canRenew,
   fails,
@@ -21,8 +21,8 @@ import {
   saveDownload,
   snapshotOf,
   writes,
-} from './kits.js';
-import { behindNginx } from './nginx.js';
+} from './kits.ts';
+import { behindNginx } from './nginx.ts';
 
 const engine = testEngine();
 

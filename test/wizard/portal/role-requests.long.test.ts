@@ -1,15 +1,15 @@
-import { describeLastRequest } from '../../../wizard/portal/request-state.js';
-import { browserWindow } from '../../support/chromium.js';
-import { testEngine } from '../../support/engines.js';
-import { etcdctlFor, isAllowed } from '../../support/etcdctl.js';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { inKit, shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import { portalHere } from './here.js';
-import { canRenew, fails, inviteAndJoin, joinWith, jsonOf, type Kit, runOk, signedIn, snapshotOf } from './kits.js';
-import { runningProvider } from './provider.js';
-import { signInAtPortal } from './sign-in/pages.js';
+import { describeLastRequest } from '../../../wizard/portal/request-state.ts';
+import { browserWindow } from '../../support/chromium.ts';
+import { testEngine } from '../../support/engines.ts';
+import { etcdctlFor, isAllowed } from '../../support/etcdctl.ts';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { inKit, shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import { portalHere } from './here.ts';
+import { canRenew, fails, inviteAndJoin, joinWith, jsonOf, type Kit, runOk, signedIn, snapshotOf } from './kits.ts';
+import { runningProvider } from './provider.ts';
+import { signInAtPortal } from './sign-in/pages.ts';
 
 const requests = { roles: ['writer', 'root'] };
 

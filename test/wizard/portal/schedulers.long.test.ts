@@ -3,10 +3,10 @@
 
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { inviteAndJoin } from './kits.js';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { inviteAndJoin } from './kits.ts';
 
 const macCommands = {
   uname: '#!/bin/sh\necho Darwin\n',

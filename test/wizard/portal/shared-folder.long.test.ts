@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { runHere } from '../../support/quorate.js';
-import { asRoot } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { writes } from './kits.js';
-import { runningPortal } from './portal.js';
+import { runHere } from '../../support/quorate.ts';
+import { asRoot } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { writes } from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const newKey = (path: string): string => `openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out ${path}`;
 const workFolder = (path: string): string =>

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.js';
-import { printPlan } from '../../../wizard/plan/print.js';
-import { WizardError } from '../../../wizard/util/errors/errors.js';
-import { formatPlanFinding } from '../../../wizard/util/errors/finding.js';
-import { plannedCluster } from '../../support/local-cluster.js';
+import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.ts';
+import { printPlan } from '../../../wizard/plan/print.ts';
+import { WizardError } from '../../../wizard/util/errors/errors.ts';
+import { formatPlanFinding } from '../../../wizard/util/errors/finding.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
 
 const planWith = (signIn: object): object => ({
   version: 1,

@@ -2,22 +2,22 @@ import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs, defaultKeyType } from '#pki';
-import { sendPortalRequest } from '../../../wizard/portal/client/http.js';
+import { sendPortalRequest } from '../../../wizard/portal/client/http.ts';
 import {
   noncePath,
   renewalRequestText,
   signedRenewalPath,
   signResponse,
   signText,
-} from '../../../wizard/portal/signed-renewal.js';
-import { testEngine } from '../../support/engines.js';
-import { rootClient } from '../../support/local-cluster.js';
-import { quorate, runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { eventually } from '../../support/wait.js';
-import { localCertificate } from './company-ca.js';
-import { portalHere } from './here.js';
+} from '../../../wizard/portal/signed-renewal.ts';
+import { testEngine } from '../../support/engines.ts';
+import { rootClient } from '../../support/local-cluster.ts';
+import { quorate, runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { eventually } from '../../support/wait.ts';
+import { localCertificate } from './company-ca.ts';
+import { portalHere } from './here.ts';
 import {
   canRenew,
   fails,
@@ -31,8 +31,8 @@ import {
   snapshotOf,
   untilRenewed,
   writes,
-} from './kits.js';
-import { runningPortal } from './portal.js';
+} from './kits.ts';
+import { runningPortal } from './portal.ts';
 
 const engine = testEngine();
 

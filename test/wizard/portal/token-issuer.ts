@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { ExecutionContext } from 'ava';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
-import { temporaryFolder } from '../../support/folders.js';
-import { freePort } from '../../support/ports.js';
-import { localCertificate } from './company-ca.js';
+import { temporaryFolder } from '../../support/folders.ts';
+import { freePort } from '../../support/ports.ts';
+import { localCertificate } from './company-ca.ts';
 
 /** Publishes a key as CI platforms do. They have no sign-in, so this is all of their protocol. */
 export async function tokenIssuer(t: ExecutionContext) {

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { runHere } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { portalHere } from './here.js';
-import { canRenew, inviteAndJoin, runOk, statusOf } from './kits.js';
+import { runHere } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { portalHere } from './here.ts';
+import { canRenew, inviteAndJoin, runOk, statusOf } from './kits.ts';
 
 requires('curl', 'openssl').test(
   'status reports a kit whose script does not sign its requests, until user renew has replaced the script',

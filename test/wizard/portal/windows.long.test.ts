@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findInPath } from '../../../wizard/util/find-in-path.js';
-import { exposesSecrets } from '../../support/final-checks/index.js';
-import { executeOnline } from '../../support/programs.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { portalHere } from './here.js';
-import { fileOf, invitationOf, writes } from './kits.js';
+import { findInPath } from '../../../wizard/util/find-in-path.ts';
+import { exposesSecrets } from '../../support/final-checks/index.ts';
+import { executeOnline } from '../../support/programs.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { portalHere } from './here.ts';
+import { fileOf, invitationOf, writes } from './kits.ts';
 
 // node.exe is conda-forge's Node.js 22 for Windows: Wine 8 runs no later one. So the test starts process.js, which
 // lacks the check of Node's version.

@@ -3,17 +3,17 @@
 import { mkdirSync, renameSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { fakeTime } from '../../support/fake-time.js';
-import { plannedCluster } from '../../support/local-cluster.js';
-import { freePort } from '../../support/ports.js';
-import { startProgram } from '../../support/programs.js';
-import { main, quorate } from '../../support/quorate.js';
-import { requires } from '../../support/required-tools.js';
-import { shell } from '../../support/shell.js';
-import { sized } from '../../support/size.js';
-import { eventually } from '../../support/wait.js';
-import { localCertificate } from './company-ca.js';
-import { writes } from './kits.js';
+import { fakeTime } from '../../support/fake-time.ts';
+import { plannedCluster } from '../../support/local-cluster.ts';
+import { freePort } from '../../support/ports.ts';
+import { startProgram } from '../../support/programs.ts';
+import { main, quorate } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { shell } from '../../support/shell.ts';
+import { sized } from '../../support/size.ts';
+import { eventually } from '../../support/wait.ts';
+import { localCertificate } from './company-ca.ts';
+import { writes } from './kits.ts';
 
 const days = 370;
 /** Between two renewals. With the larger step, each certificate has expired, but is within its grace period. */

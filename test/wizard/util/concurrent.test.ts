@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { mapConcurrent } from '../../../wizard/util/concurrent.js';
+import { mapConcurrent } from '../../../wizard/util/concurrent.ts';
 
 test('mapConcurrent limits concurrency, keeps the order of results, and propagates errors', async (t) => {
   let [underWay, most] = [0, 0];

@@ -1,12 +1,12 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
-import { Terminal } from '../../../wizard/ui/cli/terminal.js';
+import { Terminal } from '../../../wizard/ui/cli/terminal.ts';
 import {
   escapeInvisible,
   escapeInvisibleInJson,
   escapeInvisibleKeepColors,
   formatFileSize,
-} from '../../../wizard/util/format.js';
+} from '../../../wizard/util/format.ts';
 
 const hostile = 'a\u001b[8mhidden\u001b[2J\u001b]0;title\u0007\u202eb\u009b31m';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: what a terminal would obey

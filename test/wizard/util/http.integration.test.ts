@@ -5,10 +5,10 @@ import { createServer } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { sendRequest } from '../../../wizard/util/http.js';
-import { CompanyPki } from '../../support/company-pki.js';
-import { temporaryFolder } from '../../support/folders.js';
-import { requires } from '../../support/required-tools.js';
+import { sendRequest } from '../../../wizard/util/http.ts';
+import { CompanyPki } from '../../support/company-pki.ts';
+import { temporaryFolder } from '../../support/folders.ts';
+import { requires } from '../../support/required-tools.ts';
 
 async function listen(t: ExecutionContext, server: Server): Promise<string> {
   await once(server.listen(0, '127.0.0.1'), 'listening');

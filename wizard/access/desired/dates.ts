@@ -1,11 +1,11 @@
 // Decides which end dates the store should have. The functions are pure.
 
 import { type EndDate, endDateRole } from '#cluster';
-import { groupByUser } from '../history/grants.js';
-import type { UsersAndRoles } from '../users-and-roles.js';
-import type { AccessFacts } from './facts.js';
-import type { AccessFilter } from './filter.js';
-import { type Grant, hasEnded, type ResolvedUser } from './user.js';
+import { groupByUser } from '../history/grants.ts';
+import type { UsersAndRoles } from '../users-and-roles.ts';
+import type { AccessFacts } from './facts.ts';
+import type { AccessFilter } from './filter.ts';
+import { type Grant, hasEnded, type ResolvedUser } from './user.ts';
 
 const endOfGrant = ({ until }: Grant): number => (until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until));
 

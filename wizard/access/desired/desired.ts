@@ -2,16 +2,16 @@
 // functions are pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
-import { groupByUser } from '../history/grants.js';
-import { asStale, newPortalUser, type PortalUser } from '../records/people.js';
-import type { UsersAndRoles } from '../users-and-roles.js';
-import { desiredDates, lacksEndDate } from './dates.js';
-import { type AccessFacts, allNames } from './facts.js';
-import { type AccessFilter, isExact } from './filter.js';
-import { desiredRoles } from './roles.js';
-import { groupRoleEvents, rolesOfRecord } from './sign-in.js';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { type NewAccessEvent, unknownAuthor } from '../history/events.ts';
+import { groupByUser } from '../history/grants.ts';
+import { asStale, newPortalUser, type PortalUser } from '../records/people.ts';
+import type { UsersAndRoles } from '../users-and-roles.ts';
+import { desiredDates, lacksEndDate } from './dates.ts';
+import { type AccessFacts, allNames } from './facts.ts';
+import { type AccessFilter, isExact } from './filter.ts';
+import { desiredRoles } from './roles.ts';
+import { groupRoleEvents, rolesOfRecord } from './sign-in.ts';
 import {
   type Grant,
   hasEnded,
@@ -20,7 +20,7 @@ import {
   type ResolvedUser,
   recordedRoles,
   resolveUser,
-} from './user.js';
+} from './user.ts';
 
 export interface DesiredAccess {
   /** The users and roles that the store should have. */

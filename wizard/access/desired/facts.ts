@@ -1,10 +1,10 @@
 // The facts on which every decision about access is based: the plan, the access history, removals, and the store.
 
-import type { Permission } from '../../members/client/permissions.js';
-import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.js';
-import { type HistorySummary, summarizeHistory } from '../history/log.js';
-import type { PortalUser } from '../records/people.js';
-import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.js';
+import type { Permission } from '../../members/client/permissions.ts';
+import { rootUserAndRole, type SignInSettings, type User } from '../../plan/plan.ts';
+import { type HistorySummary, summarizeHistory } from '../history/log.ts';
+import type { PortalUser } from '../records/people.ts';
+import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../users-and-roles.ts';
 
 /** The last removal of a user name. Anything that happened under that name up to this time concerns the former user. */
 export interface Removal {

@@ -2,12 +2,12 @@
 // by an interrupted command. The functions are pure.
 
 import { hash } from 'node:crypto';
-import { type NewAccessEvent, unknownAuthor } from '../history/events.js';
-import type { RoleGrant } from '../history/grants.js';
-import { existsAmong } from './desired.js';
-import type { AccessFacts } from './facts.js';
-import { signInAuthor } from './sign-in.js';
-import { hasEnded, isAfterRemoval, type ResolvedUser, resolveUser } from './user.js';
+import { type NewAccessEvent, unknownAuthor } from '../history/events.ts';
+import type { RoleGrant } from '../history/grants.ts';
+import { existsAmong } from './desired.ts';
+import type { AccessFacts } from './facts.ts';
+import { signInAuthor } from './sign-in.ts';
+import { hasEnded, isAfterRemoval, type ResolvedUser, resolveUser } from './user.ts';
 
 /**
  * Builds the event for an expired grant. Its id is derived from the grant, so that DIR and the portal produce the same

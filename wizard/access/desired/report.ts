@@ -1,12 +1,12 @@
 // Reports the access that is in effect, for user lists, the portal's pages and `quorate status`. The functions are
 // pure.
 
-import { formatEndDate } from '../../plan/until.js';
-import type { GrantSource } from '../history/events.js';
-import type { Owner } from '../history/log.js';
-import { existsAmong } from './desired.js';
-import { type AccessFacts, allNames } from './facts.js';
-import { hasEnded, isOfPortal, type ResolvedUser, resolveUser, userId } from './user.js';
+import { formatEndDate } from '../../plan/until.ts';
+import type { GrantSource } from '../history/events.ts';
+import type { Owner } from '../history/log.ts';
+import { existsAmong } from './desired.ts';
+import { type AccessFacts, allNames } from './facts.ts';
+import { hasEnded, isOfPortal, type ResolvedUser, resolveUser, userId } from './user.ts';
 
 export interface RoleReport {
   readonly role: string;

@@ -1,7 +1,7 @@
 // Decides which users, roles and passwords restored data gets. A restore rolls back keys, never access. The functions
 // are pure.
 
-import { type RecordedPassword, unsetRevision } from '../../dir/password-record.js';
+import { type RecordedPassword, unsetRevision } from '../../dir/password-record.ts';
 import {
   coversPermissions,
   intersectPermissions,
@@ -9,13 +9,13 @@ import {
   type Permission,
   subtractPermissions,
   toEffectivePermissions,
-} from '../../members/client/permissions.js';
-import type { AccessHistory } from '../history/events.js';
-import { asStale, isFromAccessRequest, type PortalUser } from '../records/people.js';
-import type { UsersAndRoles } from '../users-and-roles.js';
-import { desiredAccess, existsAmong } from './desired.js';
-import { type AccessFacts, byName, type PlanFacts, type Removal, type SiteFacts } from './facts.js';
-import { isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser } from './user.js';
+} from '../../members/client/permissions.ts';
+import type { AccessHistory } from '../history/events.ts';
+import { asStale, isFromAccessRequest, type PortalUser } from '../records/people.ts';
+import type { UsersAndRoles } from '../users-and-roles.ts';
+import { desiredAccess, existsAmong } from './desired.ts';
+import { type AccessFacts, byName, type PlanFacts, type Removal, type SiteFacts } from './facts.ts';
+import { isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser } from './user.ts';
 
 /** The access in a snapshot, in a running cluster, or in restored data. */
 export interface AccessCopy extends UsersAndRoles {

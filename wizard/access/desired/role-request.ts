@@ -1,5 +1,5 @@
-import type { AccessFacts } from './facts.js';
-import { hasEnded, resolveUser } from './user.js';
+import type { AccessFacts } from './facts.ts';
+import { hasEnded, resolveUser } from './user.ts';
 
 /**
  * Returns why an existing user can't get a role through an access request, or undefined if they can. A user may request

@@ -1,10 +1,10 @@
 // Decides which roles the store should have, and with which permissions. The functions are pure.
 
-import { coversPermissions, type Permission, toEffectivePermissions } from '../../members/client/permissions.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import type { NewAccessEvent } from '../history/events.js';
-import type { AccessFacts } from './facts.js';
-import type { AccessFilter } from './filter.js';
+import { coversPermissions, type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import type { NewAccessEvent } from '../history/events.ts';
+import type { AccessFacts } from './facts.ts';
+import type { AccessFilter } from './filter.ts';
 
 const rangeOf = ({ key, end }: Permission): string => JSON.stringify([key, end]);
 

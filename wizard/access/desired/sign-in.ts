@@ -1,11 +1,11 @@
 // Decides the roles of single sign-on users. The functions are pure.
 
-import type { SignInSettings } from '../../plan/plan.js';
-import type { NewAccessEvent } from '../history/events.js';
-import { unloggedUser } from '../history/log.js';
-import { accountKey, type PortalUser, rolesOfGroups } from '../records/people.js';
-import type { AccessFacts } from './facts.js';
-import { isAfterRemoval, type ResolvedUser } from './user.js';
+import type { SignInSettings } from '../../plan/plan.ts';
+import type { NewAccessEvent } from '../history/events.ts';
+import { unloggedUser } from '../history/log.ts';
+import { accountKey, type PortalUser, rolesOfGroups } from '../records/people.ts';
+import type { AccessFacts } from './facts.ts';
+import { isAfterRemoval, type ResolvedUser } from './user.ts';
 
 export const signInAuthor = 'single sign-on';
 

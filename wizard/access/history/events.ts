@@ -3,7 +3,7 @@
 
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { accessTypes } from '../../plan/values.js';
+import { accessTypes } from '../../plan/values.ts';
 
 export type EventKind =
   | 'invited'

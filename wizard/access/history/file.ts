@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import pLimit from 'p-limit';
 import { decodeText, pathExists, privateMode, readWholeFile, replaceFile } from '#pki';
-import { historyFile } from '../../dir/layout.js';
-import { withStateLock } from '../../dir/lock.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { parseJson } from '../../util/input.js';
+import { historyFile } from '../../dir/layout.ts';
+import { withStateLock } from '../../dir/lock.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { parseJson } from '../../util/input.ts';
 import {
   type AccessHistory,
   eventSchema,
@@ -12,7 +12,7 @@ import {
   mergeHistories,
   type NewAccessEvent,
   stampEvents,
-} from './events.js';
+} from './events.ts';
 
 /** The size limit of the history file. It is enough for more than 200,000 events. */
 const maxBytes = 64 * 1024 * 1024;

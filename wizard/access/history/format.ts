@@ -1,8 +1,8 @@
-import { toEffectivePermissions } from '../../members/client/permissions.js';
-import { formatExactEndDate } from '../../plan/until.js';
-import { formatTimestamp } from '../../util/format.js';
-import { formatPermissions } from '../format-keys.js';
-import type { AccessEvent, EventKind } from './events.js';
+import { toEffectivePermissions } from '../../members/client/permissions.ts';
+import { formatExactEndDate } from '../../plan/until.ts';
+import { formatTimestamp } from '../../util/format.ts';
+import { formatPermissions } from '../format-keys.ts';
+import type { AccessEvent, EventKind } from './events.ts';
 
 const deviceOf = ({ device = '', deviceName }: AccessEvent): string =>
   deviceName === undefined ? device : `${deviceName} (${device})`;

@@ -1,6 +1,6 @@
 // Derives from the access history who had which role, and when. The functions are pure.
 
-import type { AccessEvent, AccessHistory } from './events.js';
+import type { AccessEvent, AccessHistory } from './events.ts';
 
 /** A period in which a user had a role. A change of the grant's end date or source starts a new period. */
 export interface RoleGrant {

@@ -1,9 +1,9 @@
 // Summarises the access history into the current state of each user and role. Other files call this summary "the log".
 // The functions are pure.
 
-import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.js';
-import type { AccessEvent, AccessHistory } from './events.js';
-import { grantsFromHistory, type RoleGrant } from './grants.js';
+import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.ts';
+import type { AccessEvent, AccessHistory } from './events.ts';
+import { grantsFromHistory, type RoleGrant } from './grants.ts';
 
 /** What decides a user's roles: the plan, an approved access request, or single sign-on. */
 export type Owner = 'plan' | 'request' | 'sign-in';

@@ -7,13 +7,13 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { type EtcdClient, endDateRole, keysWithPrefix, parseEndDateRole } from '#cluster';
 import { readTextIfPresent } from '#pki';
-import { memberFolder, upkeepFiles } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
-import { eventSchema } from '../history/events.js';
-import type { HistorySummary } from '../history/log.js';
-import { takeSteps } from '../reconcile.js';
-import { EncryptedStore, storeCallOptions } from '../records/sealed.js';
+import { memberFolder, upkeepFiles } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasHostUpkeep } from '../../plan/plan.ts';
+import { eventSchema } from '../history/events.ts';
+import type { HistorySummary } from '../history/log.ts';
+import { takeSteps } from '../reconcile.ts';
+import { EncryptedStore, storeCallOptions } from '../records/sealed.ts';
 
 const prefix = '/quorate/access/end-dates/';
 /** The hosts' encryption keys. Without them, a portal of such a release writes no copies. */

@@ -2,14 +2,14 @@
 
 import * as z from 'zod';
 import { coversIntervals } from '#cluster';
-import { type OwedRestart, owedRestartsSection, type ProcessMark } from '../../dir/owed-restarts.js';
-import { StateSection, updateState } from '../../dir/state.js';
-import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.js';
-import type { Plan } from '../../plan/plan.js';
-import { groupsOf } from '../../util/groups.js';
-import { type AccessHistory, replacedKitReason } from '../history/events.js';
-import { openHistoryFile } from '../history/file.js';
-import { grantsFromHistory, isOverdue, type RoleGrant } from '../history/grants.js';
+import { type OwedRestart, owedRestartsSection, type ProcessMark } from '../../dir/owed-restarts.ts';
+import { StateSection, updateState } from '../../dir/state.ts';
+import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { groupsOf } from '../../util/groups.ts';
+import { type AccessHistory, replacedKitReason } from '../history/events.ts';
+import { openHistoryFile } from '../history/file.ts';
+import { grantsFromHistory, isOverdue, type RoleGrant } from '../history/grants.ts';
 
 const lossSchema = z.object({ kind: z.enum(['connections', 'watches']), user: z.string(), at: z.string() });
 const unloggedLosses = new StateSection('unloggedLosses', z.array(lossSchema));

@@ -1,8 +1,8 @@
 // Tests whom a member admits. Probes, rotations and the verification of auth all decide by this.
 
 import { type ClientTls, ClusterError, connectionFailureOf, type EtcdClient } from '#cluster';
-import { clientUrl } from '../../plan/plan.js';
-import { type ProbedMember, tryRead, withNewConnection } from './members.js';
+import { clientUrl } from '../../plan/plan.ts';
+import { type ProbedMember, tryRead, withNewConnection } from './members.ts';
 
 /** `tls` has the CAs that verify the member, and a certificate that it is expected to accept. */
 export type AdmissionTarget = Pick<ProbedMember, 'member' | 'call'> & { readonly tls: ClientTls };

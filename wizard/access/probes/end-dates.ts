@@ -3,19 +3,19 @@
 import { join } from 'node:path';
 import { withTimeout } from '#cluster';
 import { pathExists } from '#pki';
-import { isAdopted } from '../../dir/adoption.js';
-import { memberTree } from '../../dir/layout.js';
-import { responseTimeoutMs } from '../../members/client/health.js';
-import { fetchPage, type TlsCredentials } from '../../members/client/pages.js';
-import { rootTls } from '../../members/client/versions.js';
-import { commonLayout } from '../../members/runtime/host-layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { enforcerOf } from '../../plan/enforcer.js';
-import { clientUrl } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames } from '../../util/format.js';
+import { isAdopted } from '../../dir/adoption.ts';
+import { memberTree } from '../../dir/layout.ts';
+import { responseTimeoutMs } from '../../members/client/health.ts';
+import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
+import { rootTls } from '../../members/client/versions.ts';
+import { commonLayout } from '../../members/runtime/host-layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { enforcerOf } from '../../plan/enforcer.ts';
+import { clientUrl } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames } from '../../util/format.ts';
 
 /** Whether the member at this endpoint ends grants itself. Undefined if it does not respond. */
 export async function endsGrants(

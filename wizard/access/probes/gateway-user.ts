@@ -15,22 +15,22 @@ import {
   readText,
   readTextIfPresent,
 } from '#pki';
-import { isAdopted } from '../../dir/adoption.js';
-import { withDirAuthority, withDirLedger, withDirLedgers } from '../../dir/authority.js';
-import { issuedFolder, kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
-import { readUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.js';
-import { tlsHandshake } from '../../members/client/handshake.js';
-import { fetchPage } from '../../members/client/pages.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isGatewayUser } from '../../plan/applications.js';
-import { clientUrl, kitUsersOf, type Member, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { NextStep } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { maxProbes, type Probe, type ProbedMember, probeMembers, probeTimeoutMs } from './members.js';
-import { readRolesAt } from './users.js';
-import { confirmed, isRefuted, type Outcome, refuted, unverified, type Verification } from './verification.js';
+import { isAdopted } from '../../dir/adoption.ts';
+import { withDirAuthority, withDirLedger, withDirLedgers } from '../../dir/authority.ts';
+import { issuedFolder, kitFiles, kitFolder, pkiFolder } from '../../dir/layout.ts';
+import { readUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.ts';
+import { tlsHandshake } from '../../members/client/handshake.ts';
+import { fetchPage } from '../../members/client/pages.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isGatewayUser } from '../../plan/applications.ts';
+import { clientUrl, kitUsersOf, type Member, rootUserAndRole, usersOf } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { NextStep } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { maxProbes, type Probe, type ProbedMember, probeMembers, probeTimeoutMs } from './members.ts';
+import { readRolesAt } from './users.ts';
+import { confirmed, isRefuted, type Outcome, refuted, unverified, type Verification } from './verification.ts';
 
 interface KeyPair {
   readonly cert: string;

@@ -2,12 +2,12 @@
 
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { type ClientFiles, PkiError } from '#pki';
-import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../../members/client/client.js';
-import { locateUnplannedMembers } from '../../members/client/unplanned-members.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Member, rootUserAndRole } from '../../plan/plan.js';
-import { mapConcurrent, successfulResults } from '../../util/concurrent.js';
-import { type Claim, type Outcome, type Statement, unverified, type Verification } from './verification.js';
+import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../../members/client/client.ts';
+import { locateUnplannedMembers } from '../../members/client/unplanned-members.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Member, rootUserAndRole } from '../../plan/plan.ts';
+import { mapConcurrent, successfulResults } from '../../util/concurrent.ts';
+import { type Claim, type Outcome, type Statement, unverified, type Verification } from './verification.ts';
 
 /** One member, as a probe sees it. */
 export interface ProbedMember {

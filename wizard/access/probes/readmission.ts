@@ -1,12 +1,12 @@
 // Tries whether a removed user's certificates are rejected, before their name is used again.
 
-import { findNameRisks } from '../../dir/name-risks.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command, renderHint } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { enforcementSteps, isAccepted, probeRevocations } from './revocations.js';
-import { membersOf } from './verification.js';
+import { findNameRisks } from '../../dir/name-risks.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command, renderHint } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { enforcementSteps, isAccepted, probeRevocations } from './revocations.ts';
+import { membersOf } from './verification.ts';
 
 const refusal = (name: string, why: string, otherwise: string): WizardError =>
   new WizardError('answer-refused', `the name ${quoteIfNeeded(name)} can't be used again: ${why}`, {

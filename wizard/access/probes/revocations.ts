@@ -2,25 +2,25 @@
 
 import { join } from 'node:path';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
-import { currentAdoptedUsers, removedAdoptedUsers } from '../../dir/adoption.js';
-import { withDirAuthority, withDirLedger } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { rosterSection } from '../../dir/roster-section.js';
-import { listCaFolders } from '../../dir/rotation-stage.js';
+import { currentAdoptedUsers, removedAdoptedUsers } from '../../dir/adoption.ts';
+import { withDirAuthority, withDirLedger } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { rosterSection } from '../../dir/roster-section.ts';
+import { listCaFolders } from '../../dir/rotation-stage.ts';
 import {
   readUnconfirmedRevocations,
   type UnconfirmedRevocation,
   updateUnconfirmedRevocations,
-} from '../../dir/unconfirmed-revocations.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasCluster, type Member, rootUserAndRole } from '../../plan/plan.js';
-import { command, type Hint, type NextStep } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.js';
-import { findBorrowedUser, gatewayUserRemedy } from './gateway-user.js';
-import { maxProbes, membersWithoutClientCertificates, type Probe, type ProbedMember, probeMembers } from './members.js';
-import { readRolesAt } from './users.js';
-import { confirmed, refuted, type Verification } from './verification.js';
+} from '../../dir/unconfirmed-revocations.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasCluster, type Member, rootUserAndRole } from '../../plan/plan.ts';
+import { command, type Hint, type NextStep } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { type Admission, isAdmitted, noCertificate, tryAdmission } from './admission.ts';
+import { findBorrowedUser, gatewayUserRemedy } from './gateway-user.ts';
+import { maxProbes, membersWithoutClientCertificates, type Probe, type ProbedMember, probeMembers } from './members.ts';
+import { readRolesAt } from './users.ts';
+import { confirmed, refuted, type Verification } from './verification.ts';
 
 /** During a rotation, a certificate is tried with the CA that issued it. */
 async function groupByCaFolder(dir: string, entries: readonly LedgerEntry[]): Promise<Map<string, LedgerEntry[]>> {

@@ -1,7 +1,7 @@
-import { rootUserAndRole } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { isDenial, type Probe, withNewConnection } from './members.js';
-import { confirmed, refuted } from './verification.js';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { isDenial, type Probe, withNewConnection } from './members.ts';
+import { confirmed, refuted } from './verification.ts';
 
 export const clientCertAuthHint = (): string =>
   `restart every member with --client-cert-auth and --trusted-ca-file, then run ${command('bootstrap')} again`;

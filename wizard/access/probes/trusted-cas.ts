@@ -1,9 +1,9 @@
 import { join } from 'node:path';
 import { certificateFieldsOf, readCertificates } from '#pki';
-import { memberFiles, memberFolder } from '../../dir/layout.js';
-import { readAcceptedCas } from '../../members/client/accepted-cas.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
+import { memberFiles, memberFolder } from '../../dir/layout.ts';
+import { readAcceptedCas } from '../../members/client/accepted-cas.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
 
 /** Whether a running member announces other CAs than those in its file in DIR. False if that can't be observed. */
 export async function trustsOtherCas(

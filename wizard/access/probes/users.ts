@@ -2,20 +2,20 @@
 
 import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
-import { kitFiles } from '../../dir/layout.js';
-import { readPassword } from '../../dir/passwords.js';
-import { type LoadedKit, loadKit } from '../../members/client/client.js';
+import { kitFiles } from '../../dir/layout.ts';
+import { readPassword } from '../../dir/passwords.ts';
+import { type LoadedKit, loadKit } from '../../members/client/client.ts';
 import {
   arePermissionsEqual,
   type EffectivePermissions,
   readFirstKey,
   readRolePermissions,
-} from '../../members/client/permissions.js';
-import type { Hint } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { type Candidate, tryAs, unlessRejected } from './admission.js';
-import { isDenial, type Probe, type ProbedMember } from './members.js';
-import { confirmed, type Outcome, refuted, unverified } from './verification.js';
+} from '../../members/client/permissions.ts';
+import type { Hint } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { type Candidate, tryAs, unlessRejected } from './admission.ts';
+import { isDenial, type Probe, type ProbedMember } from './members.ts';
+import { confirmed, type Outcome, refuted, unverified } from './verification.ts';
 
 const doctor: Hint = [{ command: ['doctor'] }];
 const enableAuth: Hint = [{ text: 'to enable auth', command: ['bootstrap'] }];

@@ -1,9 +1,9 @@
 // The result of trying a claim on the running cluster. A command reports success only for what a probe has confirmed.
 
-import type { Reporter } from '../../dir/session.js';
-import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
-import { type Hint, renderHint } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import type { Reporter } from '../../dir/session.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
+import { type Hint, renderHint } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 
 /** What each claim says about its subjects. The keys are part of `--json`. */
 const claims = {

@@ -3,11 +3,11 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { readJsonFile } from './json-file.js';
-import { type PortalUser, portalUserSchema } from './people.js';
-import { decryptValue, encryptValue, recordKeyId } from './sealed.js';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { readJsonFile } from './json-file.ts';
+import { type PortalUser, portalUserSchema } from './people.ts';
+import { decryptValue, encryptValue, recordKeyId } from './sealed.ts';
 
 const fileSchema = z.object({ sealId: z.string(), account: z.base64() });
 const context = 'account in the journal';

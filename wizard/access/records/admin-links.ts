@@ -3,7 +3,7 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import * as z from 'zod';
-import { type EncryptedStore, storeCallOptions } from './sealed.js';
+import { type EncryptedStore, storeCallOptions } from './sealed.ts';
 
 export const adminLinkMinutes = 5;
 

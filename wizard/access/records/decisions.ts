@@ -1,10 +1,10 @@
 // The state of invitations and access requests after the administrators' decisions.
 
-import type { AccessEvent, AccessHistory, NewAccessEvent } from '../history/events.js';
-import { groupByUser } from '../history/grants.js';
-import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecords } from './invitations.js';
-import type { Revocations } from './revocations.js';
-import type { EncryptedStore } from './sealed.js';
+import type { AccessEvent, AccessHistory, NewAccessEvent } from '../history/events.ts';
+import { groupByUser } from '../history/grants.ts';
+import { type InvitationWithId, invitationDigest, maxCodeTries, type PortalRecords } from './invitations.ts';
+import type { Revocations } from './revocations.ts';
+import type { EncryptedStore } from './sealed.ts';
 
 /** What is needed to record a decision about an invitation or an access request. */
 export interface ApprovalContext {

@@ -3,10 +3,10 @@
 
 import { type KeyObject, X509Certificate } from 'node:crypto';
 import { dayMs, keyIdOf } from '#pki';
-import type { PortalSettings } from '../../plan/plan.js';
-import type { AccessHistory } from '../history/events.js';
-import type { IssuedCertificate } from './invitations.js';
-import { predatesRemoval, type Revocations } from './revocations.js';
+import type { PortalSettings } from '../../plan/plan.ts';
+import type { AccessHistory } from '../history/events.ts';
+import type { IssuedCertificate } from './invitations.ts';
+import { predatesRemoval, type Revocations } from './revocations.ts';
 
 /** Returns the id of a new device: the short fingerprint of its key, without spaces. */
 export const deviceIdOf = (key: KeyObject): string => keyIdOf(key);

@@ -4,15 +4,15 @@
 
 import { createHmac, hash, randomUUID } from 'node:crypto';
 import * as z from 'zod';
-import { tunnelOption } from '../../members/client/transport.js';
-import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { listenAddressOf } from '../../plan/portal-listen.js';
-import { sendRequest } from '../../util/http.js';
-import { type AccessHistory, eventSchema } from '../history/events.js';
-import { certificateSchema } from './invitations.js';
-import { revocationsSchema } from './revocations.js';
-import { decryptValue, encryptValue } from './sealed.js';
+import { tunnelOption } from '../../members/client/transport.ts';
+import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../plan/address.ts';
+import type { PortalSettings } from '../../plan/plan.ts';
+import { listenAddressOf } from '../../plan/portal-listen.ts';
+import { sendRequest } from '../../util/http.ts';
+import { type AccessHistory, eventSchema } from '../history/events.ts';
+import { certificateSchema } from './invitations.ts';
+import { revocationsSchema } from './revocations.ts';
+import { decryptValue, encryptValue } from './sealed.ts';
 
 export const exchangePath = '/records';
 export const maxExchangeBytes = 64 * 1024 * 1024;

@@ -4,11 +4,11 @@
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listSubfolders, pathExists } from '#pki';
-import { membersFolder, portalFiles, portalFolder } from '../../dir/layout.js';
-import type { Plan, PortalSettings } from '../../plan/plan.js';
-import { defaultPortal } from '../../plan/values.js';
-import { command } from '../../util/errors/hints.js';
-import { readJsonFile } from './json-file.js';
+import { membersFolder, portalFiles, portalFolder } from '../../dir/layout.ts';
+import type { Plan, PortalSettings } from '../../plan/plan.ts';
+import { defaultPortal } from '../../plan/values.ts';
+import { command } from '../../util/errors/hints.ts';
+import { readJsonFile } from './json-file.ts';
 
 /**
  * Finds the folder in DIR that has the portal's keys. While the portal is being moved, this is not the planned folder.

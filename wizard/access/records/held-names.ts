@@ -1,12 +1,12 @@
 // Tracks the names of removed users that are held: the portal must not give them to a new user, because a member may
 // still accept the former user's certificate, or serve a connection that was opened with it.
 
-import { findNameRisks, type NameRisk } from '../../dir/name-risks.js';
-import { connectedNames, owedRestartsSection } from '../../dir/owed-restarts.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import type { Plan } from '../../plan/plan.js';
-import type { RemovalRecord } from './revocations.js';
-import { readRoster } from './roster.js';
+import { findNameRisks, type NameRisk } from '../../dir/name-risks.ts';
+import { connectedNames, owedRestartsSection } from '../../dir/owed-restarts.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { RemovalRecord } from './revocations.ts';
+import { readRoster } from './roster.ts';
 
 /**
  * Returns the removals that DIR sends to the portal, with `held` on each name that is not yet safe to reuse. DIR

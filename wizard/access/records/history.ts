@@ -1,8 +1,8 @@
 // The store's copy of the access history. DIR and portals that can't reach each other exchange events through it.
 
 import { keysWithPrefix } from '#cluster';
-import { type AccessHistory, eventSchema } from '../history/events.js';
-import { type EncryptedStore, maxTxnOperations, storeCallOptions } from './sealed.js';
+import { type AccessHistory, eventSchema } from '../history/events.ts';
+import { type EncryptedStore, maxTxnOperations, storeCallOptions } from './sealed.ts';
 
 export const historyPrefix = '/quorate/portal/history/';
 

@@ -2,9 +2,9 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keysWithPrefix } from '#cluster';
-import { WizardError } from '../../util/errors/errors.js';
-import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
-import { type EncryptedStore, storeCallOptions } from './sealed.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.ts';
+import { type EncryptedStore, storeCallOptions } from './sealed.ts';
 
 // The portal's invitations, issued certificates and revocations. They are kept as keys in the store, so that an
 // administrator and any number of portals can share them. sealed.ts encrypts them.

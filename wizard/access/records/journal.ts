@@ -2,14 +2,14 @@ import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ensureFolder, listFolder, privateMode, replaceFile } from '#pki';
-import { portalFolder } from '../../dir/layout.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import { HistoryFile } from '../history/file.js';
-import { AccountFiles } from './account-files.js';
-import { certificateSchema, type IssuedCertificate } from './invitations.js';
-import { readJsonFile } from './json-file.js';
-import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.js';
+import { portalFolder } from '../../dir/layout.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import { HistoryFile } from '../history/file.ts';
+import { AccountFiles } from './account-files.ts';
+import { certificateSchema, type IssuedCertificate } from './invitations.ts';
+import { readJsonFile } from './json-file.ts';
+import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.ts';
 
 /** Returns the journal's folder. It is beside the portal's folder rather than inside, because that may be replaced. */
 export const journalFolderFor = (folder: string): string => `${resolve(folder)}-state`;

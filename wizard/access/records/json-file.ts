@@ -1,7 +1,7 @@
 import type * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { parseJson } from '../../util/input.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { parseJson } from '../../util/input.ts';
 
 /**
  * Reads and validates a JSON file.

@@ -1,11 +1,11 @@
 import { type Ledger, recordIssued } from '#pki';
-import { withDirLedger } from '../../dir/authority.js';
-import { readCompromisedKeys } from '../../dir/compromised-keys.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { listCaFolders } from '../../dir/rotation-stage.js';
-import { certificateDeviceId, certificateKeyId } from './devices.js';
-import type { IssuedCertificate } from './invitations.js';
-import type { Revocations } from './revocations.js';
+import { withDirLedger } from '../../dir/authority.ts';
+import { readCompromisedKeys } from '../../dir/compromised-keys.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { listCaFolders } from '../../dir/rotation-stage.ts';
+import { certificateDeviceId, certificateKeyId } from './devices.ts';
+import type { IssuedCertificate } from './invitations.ts';
+import type { Revocations } from './revocations.ts';
 
 /**
  * A revoked certificate from the portal. Its device has to be revoked too, or the same key could get a new certificate.

@@ -1,9 +1,9 @@
-import { confusableSkeleton } from '../../plan/look-alikes.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { quoteValue } from '../../util/format.js';
-import type { Revocations } from './revocations.js';
-import { type EncryptedStore, storeCallOptions } from './sealed.js';
+import { confusableSkeleton } from '../../plan/look-alikes.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { quoteValue } from '../../util/format.ts';
+import type { Revocations } from './revocations.ts';
+import { type EncryptedStore, storeCallOptions } from './sealed.ts';
 
 /**
  * Builds the error for a user name that is not available.

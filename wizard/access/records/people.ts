@@ -1,9 +1,9 @@
 import * as z from 'zod';
 import { deleteOperation, type EtcdClient, keysWithPrefix } from '#cluster';
-import type { SignInSettings } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { NameClaim } from '../history/log.js';
-import { type EncryptedStore, storeCallOptions } from './sealed.js';
+import type { SignInSettings } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { NameClaim } from '../history/log.ts';
+import { type EncryptedStore, storeCallOptions } from './sealed.ts';
 
 // The records of the users whom the portal manages: single sign-on users, and users whose access request was approved.
 // Each record is a key in the store that ends with the user's name, and its value is encrypted. The roles of all other

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { AccessHistory } from '../history/events.js';
+import type { AccessHistory } from '../history/events.ts';
 
 // The revocations that the portal enforces. Copies of them are only ever merged, so neither a restore nor an old copy
 // of DIR can undo a revocation.

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import type * as z from 'zod';
 import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from '#pki';
-import { withDirLedger } from '../../dir/authority.js';
-import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.js';
-import { type rosterSchema, rosterSection } from '../../dir/roster-section.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
+import { withDirLedger } from '../../dir/authority.ts';
+import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.ts';
+import { type rosterSchema, rosterSection } from '../../dir/roster-section.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.ts';
 
 // The roster: DIR's list of current and former users. It is needed because the plan alone can't distinguish a removed
 // user from one who never existed.

@@ -3,9 +3,9 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { type EtcdClient, type KeyValue, keysWithPrefix, type Operation, putOperation, rangeOperation } from '#cluster';
 import { readText } from '#pki';
-import { portalFiles } from '../../dir/layout.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { type PortalKeyFile, parsePortalKeyFile } from './key-file.js';
+import { portalFiles } from '../../dir/layout.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { type PortalKeyFile, parsePortalKeyFile } from './key-file.ts';
 
 // Encrypts the portal's records in the store, and binds each value to the store key that holds it. Otherwise a user who
 // may write every key could invite themselves as root, and a user who may read every key could steal the tokens of

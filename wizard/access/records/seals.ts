@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { StateSection } from '../../dir/state.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.js';
-import { EncryptedStore, recordKeyId } from './sealed.js';
+import { StateSection } from '../../dir/state.ts';
+import { type Plan, usersOf } from '../../plan/plan.ts';
+import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.ts';
+import { EncryptedStore, recordKeyId } from './sealed.ts';
 
 // Carries records over when the key of the portal's CA is replaced, after which the portal can't decrypt its earlier
 // records. Invitations and certificates are dropped on purpose, because a leaked key could have forged them. Users'

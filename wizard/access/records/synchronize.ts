@@ -2,14 +2,14 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { dayMs, pathExists, readTextIfPresent } from '#pki';
-import { portalFiles, portalFolder } from '../../dir/layout.js';
-import type { Session } from '../../dir/session.js';
-import { withRootClient } from '../../members/client/client.js';
-import { tlsHandshake } from '../../members/client/handshake.js';
-import { type Plan, type PortalSettings, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { type AccessHistory, eventsMissingFrom, type NewAccessEvent } from '../history/events.js';
-import { openHistoryFile } from '../history/file.js';
-import { currentInvitations } from './decisions.js';
+import { portalFiles, portalFolder } from '../../dir/layout.ts';
+import type { Session } from '../../dir/session.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { tlsHandshake } from '../../members/client/handshake.ts';
+import { type Plan, type PortalSettings, rootUserAndRole, usersOf } from '../../plan/plan.ts';
+import { type AccessHistory, eventsMissingFrom, type NewAccessEvent } from '../history/events.ts';
+import { openHistoryFile } from '../history/file.ts';
+import { currentInvitations } from './decisions.ts';
 import {
   certificateDeviceId,
   type Device,
@@ -17,19 +17,19 @@ import {
   listDevices,
   obsoleteRecords,
   renewableUntil,
-} from './devices.js';
-import { type ExchangeResponse, exchangeRecords, historyDigest, signInDigest } from './exchange.js';
-import { withExistingPortal } from './existing-portal.js';
-import { readRemovals, releasedRemovals } from './held-names.js';
-import { exchangeEvents, storeEvents } from './history.js';
-import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.js';
-import { Journal, journalFolderIn } from './journal.js';
-import { exchangeCompromisedKeys, type LostDevice, updateLedgers } from './ledgers.js';
-import { listPortalUsers, type PortalUser } from './people.js';
-import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.js';
-import { readRoster } from './roster.js';
-import { deriveRecordKey, EncryptedStore, recordKeyId } from './sealed.js';
-import { forgetRecordKeyMove, reencryptMovedRecords, reencryptPortalUsers, rememberRecordKey } from './seals.js';
+} from './devices.ts';
+import { type ExchangeResponse, exchangeRecords, historyDigest, signInDigest } from './exchange.ts';
+import { withExistingPortal } from './existing-portal.ts';
+import { readRemovals, releasedRemovals } from './held-names.ts';
+import { exchangeEvents, storeEvents } from './history.ts';
+import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.ts';
+import { Journal, journalFolderIn } from './journal.ts';
+import { exchangeCompromisedKeys, type LostDevice, updateLedgers } from './ledgers.ts';
+import { listPortalUsers, type PortalUser } from './people.ts';
+import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from './revocations.ts';
+import { readRoster } from './roster.ts';
+import { deriveRecordKey, EncryptedStore, recordKeyId } from './sealed.ts';
+import { forgetRecordKeyMove, reencryptMovedRecords, reencryptPortalUsers, rememberRecordKey } from './seals.ts';
 
 // Synchronises issued certificates, revocations and the access history between DIR, the store and the portal.
 

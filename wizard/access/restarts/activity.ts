@@ -1,10 +1,10 @@
 // Reads from etcd's metrics which process a member is, and whether it serves watches.
 
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import type { ProcessMark } from '../../dir/owed-restarts.js';
-import { fetchPage, type TlsCredentials } from '../../members/client/pages.js';
-import { surveyTimeoutMs } from '../../members/client/survey.js';
-import { isDenial } from '../probes/members.js';
+import type { ProcessMark } from '../../dir/owed-restarts.ts';
+import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
+import { surveyTimeoutMs } from '../../members/client/survey.ts';
+import { isDenial } from '../probes/members.ts';
 
 /** Both are undefined if the member does not tell. */
 export interface Activity {

@@ -1,17 +1,17 @@
 // Makes the restarts that the members of etcd owe, because nothing else closes their connections and watches.
 
-import { connectedNames } from '../../dir/owed-restarts.js';
-import { findRevokedUsersAndMembers } from '../../dir/revoked-holders.js';
-import { isReachable, slowMemberTimeoutMs, surveyMembers } from '../../members/client/survey.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command, renderHint } from '../../util/errors/hints.js';
-import { isBeforeWork } from '../../util/errors/work.js';
-import { formatNames } from '../../util/format.js';
-import { summarizeVerifications } from '../probes/verification.js';
-import { readOwedRestarts } from './in-dir.js';
-import { describeOpenConnections, formatHolders, openConnectionWarnings, restartSteps } from './messages.js';
-import { type OpenConnections, type OwedRestarts, observeOwedRestarts } from './open-connections.js';
+import { connectedNames } from '../../dir/owed-restarts.ts';
+import { findRevokedUsersAndMembers } from '../../dir/revoked-holders.ts';
+import { isReachable, slowMemberTimeoutMs, surveyMembers } from '../../members/client/survey.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command, renderHint } from '../../util/errors/hints.ts';
+import { isBeforeWork } from '../../util/errors/work.ts';
+import { formatNames } from '../../util/format.ts';
+import { summarizeVerifications } from '../probes/verification.ts';
+import { readOwedRestarts } from './in-dir.ts';
+import { describeOpenConnections, formatHolders, openConnectionWarnings, restartSteps } from './messages.ts';
+import { type OpenConnections, type OwedRestarts, observeOwedRestarts } from './open-connections.ts';
 
 /** Why Quorate can't restart the members. Undefined if it can. */
 export async function findRestartObstacle({ dir, runtime: { driver } }: Workspace): Promise<string | undefined> {
@@ -66,7 +66,7 @@ async function restartIfConfirmed(workspace: Workspace, owed: OwedRestarts): Pro
   const { open, ids } = owed;
   const owing = new Set(open.flatMap(({ members }) => members));
   const planned = workspace.plan.members.filter(({ name }) => owing.has(name));
-  const { restartSomeMembers } = await import('../../members/rollout/deliver.js');
+  const { restartSomeMembers } = await import('../../members/rollout/deliver.ts');
   const members = planned.length === 0 ? [] : await restartSomeMembers(workspace, planned);
   const users = open.map(({ user }) => user);
   const gaining = open.flatMap(({ kind, user }) => (kind === 'connections' ? user : []));
@@ -84,7 +84,7 @@ async function restartIfConfirmed(workspace: Workspace, owed: OwedRestarts): Pro
  * @throws {@link WizardError} `connections-open` if some may still be open.
  */
 export async function closeOpenConnections(workspace: Workspace, restart: boolean | undefined): Promise<void> {
-  if (restart !== false) await (await import('../../members/rollout/deliver.js')).resumeRestart(workspace);
+  if (restart !== false) await (await import('../../members/rollout/deliver.ts')).resumeRestart(workspace);
   const owed = await observeOwedRestarts(workspace, { saves: true });
   const { open } = owed;
   if (restart === false) for (const warning of openConnectionWarnings(open)) workspace.report.warnOnce(warning);

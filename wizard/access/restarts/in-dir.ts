@@ -1,16 +1,16 @@
 // Records in DIR that the members of etcd owe a restart. Every change that ends access from DIR goes through here.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type Loss, newOwedRestart, type OwedRestart, owedRestartsSection } from '../../dir/owed-restarts.js';
-import { readDirPlan } from '../../dir/plan-store.js';
-import { engineFor } from '../../members/engine/engines.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasCluster, type Plan } from '../../plan/plan.js';
-import { beginWork } from '../../util/errors/work.js';
-import { migrateOwedRestarts, readEarlierRestarts } from '../migrations/open-connections.js';
-import { findReachableMembers, type ObserverSite, observeMembers } from './observe.js';
-import { settleEntry } from './settle.js';
+import { type Loss, newOwedRestart, type OwedRestart, owedRestartsSection } from '../../dir/owed-restarts.ts';
+import { readDirPlan } from '../../dir/plan-store.ts';
+import { engineFor } from '../../members/engine/engines.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasCluster, type Plan } from '../../plan/plan.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { migrateOwedRestarts, readEarlierRestarts } from '../migrations/open-connections.ts';
+import { findReachableMembers, type ObserverSite, observeMembers } from './observe.ts';
+import { settleEntry } from './settle.ts';
 
 type RecordSite = Pick<Workspace, 'plan' | 'dir' | 'now'>;
 

@@ -3,14 +3,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, deleteOperation, EtcdClient, keysWithPrefix, type MemberInfo, putOperation } from '#cluster';
-import { newOwedRestart, type OwedRestart, owedRestartSchema } from '../../dir/owed-restarts.js';
-import type { TlsCredentials } from '../../members/client/pages.js';
-import { owedRestartsPrefix } from '../../members/client/restart-lock.js';
-import { requestStatus, serves, surveyTimeoutMs } from '../../members/client/survey.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { parseJson } from '../../util/input.js';
-import { readCurrentActivity } from './activity.js';
-import { type MemberObservation, settleEntry } from './settle.js';
+import { newOwedRestart, type OwedRestart, owedRestartSchema } from '../../dir/owed-restarts.ts';
+import type { TlsCredentials } from '../../members/client/pages.ts';
+import { owedRestartsPrefix } from '../../members/client/restart-lock.ts';
+import { requestStatus, serves, surveyTimeoutMs } from '../../members/client/survey.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { parseJson } from '../../util/input.ts';
+import { readCurrentActivity } from './activity.ts';
+import { type MemberObservation, settleEntry } from './settle.ts';
 
 const timeoutMs = 10_000;
 

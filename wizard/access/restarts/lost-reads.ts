@@ -1,8 +1,8 @@
 // Finds the users who can read less after a change, and whose open watches would therefore receive too much.
 
 import { coversIntervals, type EtcdClient } from '#cluster';
-import { readAccess } from '../live.js';
-import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from '../users-and-roles.js';
+import { readAccess } from '../live.ts';
+import { effectiveRolePermissions, effectiveUserPermissions, type UsersAndRoles } from '../users-and-roles.ts';
 
 export interface AccessChange {
   /** A role that was not read has no permissions here. Every role that changes was read. */

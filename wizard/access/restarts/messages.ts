@@ -1,9 +1,9 @@
 // Words what users may still have open. The functions are pure.
 
-import { everyClient } from '../../dir/owed-restarts.js';
-import { type NextStep, renderHint } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import type { OpenConnections } from './open-connections.js';
+import { everyClient } from '../../dir/owed-restarts.ts';
+import { type NextStep, renderHint } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import type { OpenConnections } from './open-connections.ts';
 
 const maxNames = 10;
 

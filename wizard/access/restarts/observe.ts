@@ -1,19 +1,19 @@
 // Observes from DIR what clears an owed restart: the members' processes and watches, and which certificates they reject.
 
-import { hasAdminFiles } from '../../dir/admin-files.js';
-import type { OwedRestart } from '../../dir/owed-restarts.js';
-import { readUnconfirmedRevocations, type UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.js';
-import { withRootClient } from '../../members/client/client.js';
-import { acceptsConnections } from '../../members/client/health.js';
-import { locateUnplannedMembers } from '../../members/client/unplanned-members.js';
-import { rootTls } from '../../members/client/versions.js';
-import type { Workspace } from '../../members/workspace.js';
-import { clientUrl, type Member } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { isAccepted, probeRevocations } from '../probes/revocations.js';
-import type { Verification } from '../probes/verification.js';
-import { readCurrentActivity } from './activity.js';
-import type { Admission, ClusterObservation, MemberObservation } from './settle.js';
+import { hasAdminFiles } from '../../dir/admin-files.ts';
+import type { OwedRestart } from '../../dir/owed-restarts.ts';
+import { readUnconfirmedRevocations, type UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { acceptsConnections } from '../../members/client/health.ts';
+import { locateUnplannedMembers } from '../../members/client/unplanned-members.ts';
+import { rootTls } from '../../members/client/versions.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { clientUrl, type Member } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { isAccepted, probeRevocations } from '../probes/revocations.ts';
+import type { Verification } from '../probes/verification.ts';
+import { readCurrentActivity } from './activity.ts';
+import type { Admission, ClusterObservation, MemberObservation } from './settle.ts';
 
 export type ObserverSite = Pick<Workspace, 'plan' | 'dir' | 'signal' | 'runtime'>;
 

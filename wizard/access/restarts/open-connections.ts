@@ -2,23 +2,23 @@
 // record as owed.
 
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { adoptedLogin } from '../../dir/admin-login.js';
-import { connectedNames, type OwedRestart } from '../../dir/owed-restarts.js';
-import { withRootClient } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { groupByUser } from '../history/grants.js';
-import { readAccess } from '../live.js';
-import { probeMembers } from '../probes/members.js';
-import { rootSignInProbe } from '../probes/root-sign-in.js';
-import { isRefuted, type Verification } from '../probes/verification.js';
-import { readRoster } from '../records/roster.js';
-import { synchronizePortal } from '../records/synchronize.js';
-import { keepsConnections, readOwedRestarts, saveOwedRestarts } from './in-dir.js';
-import { readStoredRestarts, saveStoredRestart } from './in-store.js';
-import { findReachableMembers, observeAdmissions, observeMembers } from './observe.js';
-import { owingMembers, settleEntry } from './settle.js';
+import { adoptedLogin } from '../../dir/admin-login.ts';
+import { connectedNames, type OwedRestart } from '../../dir/owed-restarts.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { groupByUser } from '../history/grants.ts';
+import { readAccess } from '../live.ts';
+import { probeMembers } from '../probes/members.ts';
+import { rootSignInProbe } from '../probes/root-sign-in.ts';
+import { isRefuted, type Verification } from '../probes/verification.ts';
+import { readRoster } from '../records/roster.ts';
+import { synchronizePortal } from '../records/synchronize.ts';
+import { keepsConnections, readOwedRestarts, saveOwedRestarts } from './in-dir.ts';
+import { readStoredRestarts, saveStoredRestart } from './in-store.ts';
+import { findReachableMembers, observeAdmissions, observeMembers } from './observe.ts';
+import { owingMembers, settleEntry } from './settle.ts';
 
 /** Connections or watches that a user may still have open after losing access. etcd does not report who owns them. */
 export interface OpenConnections {

@@ -1,9 +1,9 @@
 // The one rule that clears an owed restart. Only an observation does, and a member that does not tell keeps its entry.
 // The functions are pure.
 
-import type { OwedRestart, ProcessMark } from '../../dir/owed-restarts.js';
-import { hasStartedSince } from '../migrations/open-connections.js';
-import type { Activity } from './activity.js';
+import type { OwedRestart, ProcessMark } from '../../dir/owed-restarts.ts';
+import { hasStartedSince } from '../migrations/open-connections.ts';
+import type { Activity } from './activity.ts';
 
 export interface MemberObservation extends Activity {
   readonly member: string;

@@ -5,17 +5,17 @@ import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { Permission as StoredPermission } from '#cluster';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { hashPassword, passwordMatches, readPassword } from '../../dir/passwords.js';
-import { declareAccess } from '../../members/client/declared-access.js';
-import type { Plan } from '../../plan/plan.js';
-import type { DeepReadonly } from '../../plan/schema.js';
-import { accessTypes } from '../../plan/values.js';
-import { memoizeRecent } from '../../util/cached.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { parseJson } from '../../util/input.js';
-import { type ArtifactKind, artifactPhases } from '../artifact.js';
-import type { ArtifactRunContext } from '../run-context.js';
-import { textDiff } from '../text-diff.js';
+import { hashPassword, passwordMatches, readPassword } from '../../dir/passwords.ts';
+import { declareAccess } from '../../members/client/declared-access.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { DeepReadonly } from '../../plan/schema.ts';
+import { accessTypes } from '../../plan/values.ts';
+import { memoizeRecent } from '../../util/cached.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { parseJson } from '../../util/input.ts';
+import { type ArtifactKind, artifactPhases } from '../artifact.ts';
+import type { ArtifactRunContext } from '../run-context.ts';
+import { textDiff } from '../text-diff.ts';
 
 /** The initial users and roles of a new cluster of the included store. */
 export interface AccessArtifact {

@@ -19,16 +19,16 @@ import {
   renewRevocationList,
   replaceKeyPair,
 } from '#pki';
-import { formatPortalKeyFile, type PortalKeyFile, parsePortalKeyFile } from '../../access/records/key-file.js';
-import { recordKeyOf } from '../../access/records/sealed.js';
-import { rememberRecordKeyMove } from '../../access/records/seals.js';
-import { withDirAuthority, withDirLedgers } from '../../dir/authority.js';
-import { listCaFolders, outgoingCaFolders } from '../../dir/rotation-stage.js';
-import type { PlannedValidity } from '../../plan/validity.js';
-import { type ArtifactKind, createChange } from '../artifact.js';
-import { changesKeyType, isCompromised, needsNewKey, openIssuer } from '../issuer.js';
-import type { ArtifactRunContext } from '../run-context.js';
-import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.js';
+import { formatPortalKeyFile, type PortalKeyFile, parsePortalKeyFile } from '../../access/records/key-file.ts';
+import { recordKeyOf } from '../../access/records/sealed.ts';
+import { rememberRecordKeyMove } from '../../access/records/seals.ts';
+import { withDirAuthority, withDirLedgers } from '../../dir/authority.ts';
+import { listCaFolders, outgoingCaFolders } from '../../dir/rotation-stage.ts';
+import type { PlannedValidity } from '../../plan/validity.ts';
+import { type ArtifactKind, createChange } from '../artifact.ts';
+import { changesKeyType, isCompromised, needsNewKey, openIssuer } from '../issuer.ts';
+import type { ArtifactRunContext } from '../run-context.ts';
+import { compareValidity, type KeyPairArtifact, keyPairKindBase } from './certificate.ts';
 
 /** A CA that may issue client certificates only, with its key. */
 export interface ClientAuthorityArtifact extends PlannedValidity {

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path';
 import { isKeyPair, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { type ArtifactKind, artifactPhases } from '../artifact.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { type ArtifactKind, artifactPhases } from '../artifact.ts';
 
 /** A copy of a file with a secret, which is never shown. */
 export interface CopyArtifact {

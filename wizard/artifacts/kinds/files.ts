@@ -9,16 +9,16 @@ import {
   setMode,
   writeNewFile,
 } from '#pki';
-import { readChains } from '../../dir/authority-history.js';
-import { requireReadableCrls } from '../../dir/compromised-keys.js';
-import { generatePassword } from '../../dir/passwords.js';
-import { readAdoptedServerCas, trustedCaFolders } from '../../dir/rotation-stage.js';
-import type { MemberTrust } from '../../dir/trusted-cas.js';
-import type { EngineName } from '../../plan/plan.js';
-import { type ArtifactKind, artifactPhases } from '../artifact.js';
-import { formatMemberCas, readMemberCrl } from '../member-trust.js';
-import { digestIfPresent } from '../reference.js';
-import { textDiff } from '../text-diff.js';
+import { readChains } from '../../dir/authority-history.ts';
+import { requireReadableCrls } from '../../dir/compromised-keys.ts';
+import { generatePassword } from '../../dir/passwords.ts';
+import { readAdoptedServerCas, trustedCaFolders } from '../../dir/rotation-stage.ts';
+import type { MemberTrust } from '../../dir/trusted-cas.ts';
+import type { EngineName } from '../../plan/plan.ts';
+import { type ArtifactKind, artifactPhases } from '../artifact.ts';
+import { formatMemberCas, readMemberCrl } from '../member-trust.ts';
+import { digestIfPresent } from '../reference.ts';
+import { textDiff } from '../text-diff.ts';
 
 export interface At {
   readonly path: string;

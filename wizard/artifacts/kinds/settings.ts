@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { type ApplicationConnection, withSettingsPassword } from '#templates';
-import { readDeclaredAccess } from '../../access/ever-declared.js';
-import { isAdopted } from '../../dir/adoption.js';
-import { kitFiles } from '../../dir/layout.js';
-import { readPassword } from '../../dir/passwords.js';
-import { type ApplicationUser, applications } from '../../plan/applications.js';
-import { keyLayouts, mayIncludeScope, unknownPrefixError } from '../application-prefix.js';
-import { parseApplicationSettings, prefixIn, renderApplicationSettings } from '../application-settings.js';
-import { type ArtifactKind, artifactPhases } from '../artifact.js';
+import { readDeclaredAccess } from '../../access/ever-declared.ts';
+import { isAdopted } from '../../dir/adoption.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import { readPassword } from '../../dir/passwords.ts';
+import { type ApplicationUser, applications } from '../../plan/applications.ts';
+import { keyLayouts, mayIncludeScope, unknownPrefixError } from '../application-prefix.ts';
+import { parseApplicationSettings, prefixIn, renderApplicationSettings } from '../application-settings.ts';
+import { type ArtifactKind, artifactPhases } from '../artifact.ts';
 
 /** An application's settings. They may contain its password, so no difference is shown. */
 export interface SettingsArtifact {

@@ -1,5 +1,5 @@
-import { moveToRetired } from '../../dir/set-aside.js';
-import { type ArtifactKind, artifactPhases } from '../artifact.js';
+import { moveToRetired } from '../../dir/set-aside.ts';
+import { type ArtifactKind, artifactPhases } from '../artifact.ts';
 
 /** A file or folder that only an earlier plan needed. */
 export interface SurplusArtifact {

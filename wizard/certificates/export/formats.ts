@@ -2,7 +2,7 @@
 
 import { type Bundle, createPkcs12, createTruststore, pemOf, trustAnchorsOf } from '#pki';
 import { tlsSecret } from '#templates';
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 export const exportFormats = ['pem', 'fullchain', 'combined', 'pkcs12', 'truststore', 'k8s-secret', 'kubeadm'] as const;
 export type ExportFormat = (typeof exportFormats)[number];

@@ -13,16 +13,16 @@ import {
   readBundle,
   readCertificates,
 } from '#pki';
-import { issuedFolder, pkiFolder } from '../../dir/layout.js';
-import { trustBundlePath } from '../../dir/rotation-stage.js';
-import { caFileForClients } from '../../dir/trusted-cas.js';
-import { hasCluster, type Plan, usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { didYouMean } from '../../util/nearest.js';
-import { plannedCertificates } from '../planned.js';
-import { toSafeFileName } from '../typed-names.js';
-import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.js';
+import { issuedFolder, pkiFolder } from '../../dir/layout.ts';
+import { trustBundlePath } from '../../dir/rotation-stage.ts';
+import { caFileForClients } from '../../dir/trusted-cas.ts';
+import { hasCluster, type Plan, usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { plannedCertificates } from '../planned.ts';
+import { toSafeFileName } from '../typed-names.ts';
+import { type ExportedFile, type KubeadmUse, kubeadmFiles } from './formats.ts';
 
 /** A certificate to export. */
 export interface CertificateSource {

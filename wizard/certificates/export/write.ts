@@ -1,9 +1,9 @@
 import { join, sep } from 'node:path';
 import { writeOutputFiles } from '#pki';
-import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, requestedPkiFolder } from '../../dir/layout.js';
-import { keepOutOfGit, realPath } from '../../dir/secret-outputs.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { ExportedFile } from './formats.js';
+import { interimPkiFolder, nextPkiFolder, oldPkiFolder, pkiFolder, requestedPkiFolder } from '../../dir/layout.ts';
+import { keepOutOfGit, realPath } from '../../dir/secret-outputs.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { ExportedFile } from './formats.ts';
 
 interface WriteOptions {
   /** The output folder, or the path of a single file. */

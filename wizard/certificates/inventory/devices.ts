@@ -1,16 +1,16 @@
 // The last certificate that the portal issued to each device. Changes nothing.
 
-import type { AccessHistory } from '../../access/history/events.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.js';
-import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.js';
-import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
-import type { Workspace } from '../../members/workspace.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { dueTime, type Observation, parseValidity, type Validity } from '../due.js';
-import { unobserved } from './unobserved.js';
+import type { AccessHistory } from '../../access/history/events.ts';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { certificateDeviceId, type Device, listDevices } from '../../access/records/devices.ts';
+import type { IssuedCertificate, PortalRecords } from '../../access/records/invitations.ts';
+import { hasPortal, withPortalRecords } from '../../access/records/synchronize.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { dueTime, type Observation, parseValidity, type Validity } from '../due.ts';
+import { unobserved } from './unobserved.ts';
 
 const renewDeviceHint = "on the device, in the kit's folder: sh renew.sh --daily (Windows: renew-kit.ps1 -Daily)";
 

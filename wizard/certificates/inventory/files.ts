@@ -11,21 +11,21 @@ import {
   readCertificates,
   readText,
 } from '#pki';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { adminFiles } from '../../dir/admin-files.js';
-import { isAdopted } from '../../dir/adoption.js';
-import { pkiFolder, portalFiles, portalFolder } from '../../dir/layout.js';
-import { serverCaFolder } from '../../dir/rotation-stage.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasCluster } from '../../plan/plan.js';
-import { lastsUntilEndDate } from '../../plan/validity.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import { type InventoryEntry, type Observation, toEntry } from '../due.js';
-import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../managed.js';
-import { extendCaLine } from '../resign-ca.js';
-import { readRevokedSerials } from './revoked.js';
-import { unobserved } from './unobserved.js';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { adminFiles } from '../../dir/admin-files.ts';
+import { isAdopted } from '../../dir/adoption.ts';
+import { pkiFolder, portalFiles, portalFolder } from '../../dir/layout.ts';
+import { serverCaFolder } from '../../dir/rotation-stage.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasCluster } from '../../plan/plan.ts';
+import { lastsUntilEndDate } from '../../plan/validity.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type InventoryEntry, type Observation, toEntry } from '../due.ts';
+import { type CertificateRef, isLeftBehind, listCertificates, type ManagedCertificate } from '../managed.ts';
+import { extendCaLine } from '../resign-ca.ts';
+import { readRevokedSerials } from './revoked.ts';
+import { unobserved } from './unobserved.ts';
 
 const readFile = (dir: string, where: string) =>
   readCertificate(join(dir, where))

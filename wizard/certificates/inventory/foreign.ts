@@ -1,17 +1,17 @@
 // Certificates on hosts that Quorate did not set up: members that another tool runs, and Kubernetes API servers.
 
 import { parseCertificate } from '#pki';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.js';
-import { openRootShell, type RootShell, readHostFiles } from '../../members/runtime/ssh/root-shell.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { type Observation, parseValidity } from '../due.js';
-import { kubeadmProfiles } from '../kubeadm-profiles.js';
-import { fetchServedCertificates } from './served.js';
-import { unobserved } from './unobserved.js';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.ts';
+import { openRootShell, type RootShell, readHostFiles } from '../../members/runtime/ssh/root-shell.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type Observation, parseValidity } from '../due.ts';
+import { kubeadmProfiles } from '../kubeadm-profiles.ts';
+import { fetchServedCertificates } from './served.ts';
+import { unobserved } from './unobserved.ts';
 
 /**
  * A host that only runs etcd may lack the API server's.

@@ -3,17 +3,17 @@
 import { basename, join } from 'node:path';
 import type { Certificate, Ledger, LedgerEntry } from '#pki';
 import { dayMs, haveSameKey, isNonRegularFile, readCertificates } from '#pki';
-import { adminFiles } from '../../dir/admin-files.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { kitUsersOf } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { findExistingCertificates } from '../ca-history.js';
-import type { InventoryEntry, Observation } from '../due.js';
-import { parseValidity } from '../due.js';
-import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.js';
+import { adminFiles } from '../../dir/admin-files.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { kitUsersOf } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { findExistingCertificates } from '../ca-history.ts';
+import type { InventoryEntry, Observation } from '../due.ts';
+import { parseValidity } from '../due.ts';
+import { findCertificatePem, ledgerEntryName, selectFromLedgers } from '../find.ts';
 
 /** Whatever its lifetime, because a person has to replace it. */
 const noticeMs = 30 * dayMs;

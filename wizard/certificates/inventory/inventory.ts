@@ -1,16 +1,16 @@
 // The certificates in use: when each expires, where that was observed, and what renews it.
 
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type InventoryEntry, type Observation, toEntry } from '../due.js';
-import type { ManagedCertificate } from '../managed.js';
-import { observeDevices } from './devices.js';
-import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries } from './files.js';
-import { observeControlPlane, observeForeignMember } from './foreign.js';
-import { observeUnrecorded } from './found.js';
-import { observeLedger } from './ledger.js';
-import { markRevokedServers } from './revoked.js';
-import { observeOwnMembers, observePortal } from './served.js';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type InventoryEntry, type Observation, toEntry } from '../due.ts';
+import type { ManagedCertificate } from '../managed.ts';
+import { observeDevices } from './devices.ts';
+import { observeAdoptedClient, observeCas, observePortalFiles, readFileEntries } from './files.ts';
+import { observeControlPlane, observeForeignMember } from './foreign.ts';
+import { observeUnrecorded } from './found.ts';
+import { observeLedger } from './ledger.ts';
+import { markRevokedServers } from './revoked.ts';
+import { observeOwnMembers, observePortal } from './served.ts';
 
 export interface InventoryOptions {
   /** All files of DIR, if the caller has read them with their keys. */

@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import { authorityFiles, isSignedBy, readCertificate, readRevocationList } from '#pki';
-import { withDirLedger } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type InventoryEntry, needsRenewal } from '../due.js';
-import { unobserved } from './unobserved.js';
+import { withDirLedger } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type InventoryEntry, needsRenewal } from '../due.ts';
+import { unobserved } from './unobserved.ts';
 
 /**
  * The ledger stands in for a list that can't be read. If both fail, the inventory has an unknown entry for the ledger.

@@ -4,15 +4,15 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseServedChain } from '#pki';
-import { portalFiles, portalFolder } from '../../dir/layout.js';
-import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../members/client/handshake.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import { dueTime, type InventoryEntry, type Observation } from '../due.js';
-import { endpointText } from '../verify/live.js';
-import { unobserved } from './unobserved.js';
+import { portalFiles, portalFolder } from '../../dir/layout.ts';
+import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../members/client/handshake.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import { dueTime, type InventoryEntry, type Observation } from '../due.ts';
+import { endpointText } from '../verify/live.ts';
+import { unobserved } from './unobserved.ts';
 
 type Served = Pick<Observation, 'where' | 'certificate' | 'reason'>;
 

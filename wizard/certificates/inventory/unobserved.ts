@@ -1,6 +1,6 @@
 import { ClusterError } from '#cluster';
 import { PkiError } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** A `catch` handler for a source that can't be read. Rethrows cancellations and bugs. */
 export function unobserved(error: unknown): { readonly certificate: undefined; readonly reason: string } {

@@ -1,8 +1,8 @@
 // Verifies all certificates in DIR.
 
 import type { LedgerLookup } from '#pki';
-import type { Plan } from '../../plan/plan.js';
-import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets, unreadableIssuedFolders } from './subject.js';
+import type { Plan } from '../../plan/plan.ts';
+import { authorityPaths, issuedVerifyTargets, plannedVerifyTargets, unreadableIssuedFolders } from './subject.ts';
 import {
   type VerificationResult,
   type VerifyOptions,
@@ -11,7 +11,7 @@ import {
   verifyCrls,
   verifyDirAuthority,
   verifyTrustBundles,
-} from './verify.js';
+} from './verify.ts';
 
 /** Verifies everything in DIR. */
 export async function verifyDir(

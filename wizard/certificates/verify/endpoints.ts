@@ -1,17 +1,17 @@
 import { type LedgerLookup, readCertificates, readTextIfPresent } from '#pki';
-import { trustBundlePath } from '../../dir/rotation-stage.js';
-import type { Session } from '../../dir/session.js';
-import type { Credentials, Endpoint } from '../../members/client/handshake.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { isLoopback } from '../../plan/address.js';
-import { type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.js';
-import { addFixCommands } from './next-command.js';
-import { withRepairHints } from './repair.js';
-import { authorityPaths, plannedVerifyTargets, type VerifyTarget } from './subject.js';
-import { type VerificationResult, verifyCrls } from './verify.js';
+import { trustBundlePath } from '../../dir/rotation-stage.ts';
+import type { Session } from '../../dir/session.ts';
+import type { Credentials, Endpoint } from '../../members/client/handshake.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { isLoopback } from '../../plan/address.ts';
+import { type Member, type Plan, peerEndpoint } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { endpointText, inspectEndpoint, type TlsProbeTarget } from './live.ts';
+import { addFixCommands } from './next-command.ts';
+import { withRepairHints } from './repair.ts';
+import { authorityPaths, plannedVerifyTargets, type VerifyTarget } from './subject.ts';
+import { type VerificationResult, verifyCrls } from './verify.ts';
 
 // Verifies the certificates that servers present.
 

@@ -2,14 +2,14 @@
 
 import { basename } from 'node:path';
 import { type Certificate, type Finding, inspectCertificate, isSignedBy, readCertificates } from '#pki';
-import { isIpAddress } from '../../plan/address.js';
-import { command } from '../../util/errors/hints.js';
-import type { SkippedCheck } from '../../util/errors/skipped.js';
-import { isReadDenied } from '../../util/file-access.js';
-import { addFixCommands } from './next-command.js';
-import { withRepairHints } from './repair.js';
-import type { VerifyTarget } from './subject.js';
-import type { RevocationSources, VerificationResult, VerifyOptions } from './verify.js';
+import { isIpAddress } from '../../plan/address.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { SkippedCheck } from '../../util/errors/skipped.ts';
+import { isReadDenied } from '../../util/file-access.ts';
+import { addFixCommands } from './next-command.ts';
+import { withRepairHints } from './repair.ts';
+import type { VerifyTarget } from './subject.ts';
+import type { RevocationSources, VerificationResult, VerifyOptions } from './verify.ts';
 
 /** A certificate without extended key usages only shows its purpose by how it is named. */
 function guessProfile(leaf: Certificate, path: string): 'server' | 'peer' | undefined {

@@ -17,11 +17,11 @@ import {
   isValidFor,
   requestHealth,
   tlsHandshake,
-} from '../../members/client/handshake.js';
-import { currentTransport } from '../../members/client/transport.js';
-import { urlHost } from '../../plan/address.js';
-import { command } from '../../util/errors/hints.js';
-import type { SkippedCheck } from '../../util/errors/skipped.js';
+} from '../../members/client/handshake.ts';
+import { currentTransport } from '../../members/client/transport.ts';
+import { urlHost } from '../../plan/address.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { SkippedCheck } from '../../util/errors/skipped.ts';
 
 // Checks the TLS server at an endpoint: its certificates, TLS versions and client authentication.
 

@@ -1,8 +1,8 @@
 import { basename } from 'node:path';
 import type { Finding, FindingCode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { renderCommand } from '../../util/errors/hints.js';
-import type { VerifyTarget } from './subject.js';
+import { renderCommand } from '../../util/errors/hints.ts';
+import type { VerifyTarget } from './subject.ts';
 
 // Finds the command that fixes a problem.
 

@@ -1,6 +1,6 @@
-import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.js';
-import { endpointText } from './live.js';
-import type { VerificationResult } from './verify.js';
+import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.ts';
+import { endpointText } from './live.ts';
+import type { VerificationResult } from './verify.ts';
 
 /** This machine need not have a route to the members' own network, so a failed connection shows nothing. */
 export function skipUnreachablePeers(

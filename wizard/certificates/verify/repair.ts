@@ -15,10 +15,10 @@ import {
   readCertificates,
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { commandWithoutDir, type NextStep, renderCommand, renderHint } from '../../util/errors/hints.js';
-import { addKeyUsageLine } from '../resign-ca.js';
-import { toSafeFileName } from '../typed-names.js';
-import { authorityPaths } from './subject.js';
+import { commandWithoutDir, type NextStep, renderCommand, renderHint } from '../../util/errors/hints.ts';
+import { addKeyUsageLine } from '../resign-ca.ts';
+import { toSafeFileName } from '../typed-names.ts';
+import { authorityPaths } from './subject.ts';
 
 export interface CertificateRepair {
   /** The host names and addresses that clients connect to. If there are none, those of this machine are used. */

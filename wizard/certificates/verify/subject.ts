@@ -10,15 +10,15 @@ import {
   pathExists,
   peerName,
 } from '#pki';
-import { memberAltNames } from '../../artifacts/members.js';
-import { withoutWithheldKits } from '../../artifacts/withheld-kits.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { trustBundlePath } from '../../dir/rotation-stage.js';
-import type { Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { SkippedCheck } from '../../util/errors/skipped.js';
-import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.js';
-import { plannedCertificates } from '../planned.js';
+import { memberAltNames } from '../../artifacts/members.ts';
+import { withoutWithheldKits } from '../../artifacts/withheld-kits.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { trustBundlePath } from '../../dir/rotation-stage.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { SkippedCheck } from '../../util/errors/skipped.ts';
+import { findIssuedCertificatePath, type KeyAndCaPaths, looksLikePath, sourceWithKeyAndCa } from '../export/source.ts';
+import { plannedCertificates } from '../planned.ts';
 
 /** Which command creates it: apply, for a name in the plan; `cert issue`, for a profile; or another tool. */
 type Maker = { readonly plan: string } | { readonly profile: string } | 'other';

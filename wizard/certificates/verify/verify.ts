@@ -11,16 +11,16 @@ import {
   readCertificates,
   rootOf,
 } from '#pki';
-import { readChains } from '../../dir/authority-history.js';
-import { membersFolder, pkiFolder } from '../../dir/layout.js';
-import { anchorOf, caFileForClients, readMemberTrust } from '../../dir/trusted-cas.js';
-import type { Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { SkippedCheck } from '../../util/errors/skipped.js';
-import { inspectCrlCopies } from '../revoking.js';
-import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.js';
-import { withKeyUsageHint } from './repair.js';
-import { authorityPaths, trustBundlePaths, type VerifyTarget } from './subject.js';
+import { readChains } from '../../dir/authority-history.ts';
+import { membersFolder, pkiFolder } from '../../dir/layout.ts';
+import { anchorOf, caFileForClients, readMemberTrust } from '../../dir/trusted-cas.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { SkippedCheck } from '../../util/errors/skipped.ts';
+import { inspectCrlCopies } from '../revoking.ts';
+import { addFixCommands, type FindingWithFix, fixCommand } from './next-command.ts';
+import { withKeyUsageHint } from './repair.ts';
+import { authorityPaths, trustBundlePaths, type VerifyTarget } from './subject.ts';
 
 /** The findings about a file or an endpoint. */
 export interface VerificationResult {

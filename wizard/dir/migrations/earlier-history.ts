@@ -3,9 +3,9 @@
 
 import { join } from 'node:path';
 import { listFolder, readTextIfPresent } from '#pki';
-import { compactsByDefault, retentionVariable } from '../../plan/compaction.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { manifestFolder, memberFiles, memberFolder, memberTree } from '../layout.js';
+import { compactsByDefault, retentionVariable } from '../../plan/compaction.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import { manifestFolder, memberFiles, memberFolder, memberTree } from '../layout.ts';
 
 async function readSettingsText({ cluster }: Plan, { name }: Member, dir: string): Promise<string | undefined> {
   if (cluster.run === 'statefulset') return readTextIfPresent(join(dir, manifestFolder, 'statefulset.yaml'));

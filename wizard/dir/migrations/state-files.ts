@@ -2,11 +2,11 @@
 
 import { basename, join } from 'node:path';
 import { listFolder, listSubfolders, readTextIfPresent } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { asRecord } from '../../util/input.js';
-import { manualPath } from '../../version.js';
-import { kitsFolder, runFolder } from '../layout.js';
-import { rethrowWithOwnerHint } from '../ownership.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { asRecord } from '../../util/input.ts';
+import { manualPath } from '../../version.ts';
+import { kitsFolder, runFolder } from '../layout.ts';
+import { rethrowWithOwnerHint } from '../ownership.ts';
 
 /** The section of state.json that each file becomes. */
 const sectionOfFile: Readonly<Record<string, string>> = {

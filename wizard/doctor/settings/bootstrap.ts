@@ -1,10 +1,10 @@
 // Compares the members of several files. New members derive the cluster's id from `--initial-cluster` and its token,
 // and connect to the URLs in that list, so all of them need the same values.
 
-import { canonicalHost } from '../../plan/address.js';
-import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
-import { type ConfiguredMember, initialCluster } from './member.js';
-import { isResolved } from './values.js';
+import { canonicalHost } from '../../plan/address.ts';
+import { type DoctorFinding, doctorErrorFinding } from '../finding.ts';
+import { type ConfiguredMember, initialCluster } from './member.ts';
+import { isResolved } from './values.ts';
 
 interface Founder {
   readonly where: string;

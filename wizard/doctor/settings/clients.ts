@@ -1,12 +1,12 @@
 // Checks the programs that connect to etcd: its gRPC proxy, the Kubernetes API server, and kubeadm.
 
-import { isLoopback } from '../../plan/address.js';
-import { quoteValue } from '../../util/format.js';
-import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
-import { parseUrl } from './member.js';
-import { certificateFindings, type FileCheckOptions, readablePath, readCertificateIfPresent } from './named-files.js';
-import type { SourceFiles } from './sources/files.js';
-import type { ProcessLaunch } from './sources/launch.js';
+import { isLoopback } from '../../plan/address.ts';
+import { quoteValue } from '../../util/format.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.ts';
+import { parseUrl } from './member.ts';
+import { certificateFindings, type FileCheckOptions, readablePath, readCertificateIfPresent } from './named-files.ts';
+import type { SourceFiles } from './sources/files.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
 
 /** The value of `--name=VALUE` or `--name VALUE`. */
 export function optionOf({ args }: ProcessLaunch, name: string): string | undefined {

@@ -1,24 +1,24 @@
 // Reads the file of `--config-file`. etcd ignores unknown keys, and refuses values of the wrong YAML type.
 
 import { describeSetting } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
 import {
   etcdFlags,
   type FlagType,
   isConfigFileKey,
   isFlagInRelease,
   tlsSections,
-} from '../../members/engine/etcd-flags.js';
-import { quoteValue } from '../../util/format.js';
-import { asRecord } from '../../util/input.js';
-import { didYouMean } from '../../util/nearest.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { asKey, flagsOf, otherVersionHint, parseFlagValue } from './flag-values.js';
-import type { ConfiguredMember } from './member.js';
-import type { SourceFile, SourceFiles } from './sources/files.js';
-import type { ProcessLaunch, YamlMapping } from './sources/launch.js';
-import { readYamlDocuments } from './sources/yaml.js';
-import { isResolved } from './values.js';
+} from '../../members/engine/etcd-flags.ts';
+import { quoteValue } from '../../util/format.ts';
+import { asRecord } from '../../util/input.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.ts';
+import { asKey, flagsOf, otherVersionHint, parseFlagValue } from './flag-values.ts';
+import type { ConfiguredMember } from './member.ts';
+import type { SourceFile, SourceFiles } from './sources/files.ts';
+import type { ProcessLaunch, YamlMapping } from './sources/launch.ts';
+import { readYamlDocuments } from './sources/yaml.ts';
+import { isResolved } from './values.ts';
 
 const sectionKeys = [
   'cert-file',

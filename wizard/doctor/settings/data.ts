@@ -4,8 +4,8 @@ import { readdir, realpath, stat, statfs } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { readLastWalEntry } from '#cluster/snapshots';
 import { quoteShellIfNeeded } from '#templates';
-import { isReadDenied } from '../../util/file-access.js';
-import { localPackageFindings } from '../debian-package.js';
+import { isReadDenied } from '../../util/file-access.ts';
+import { localPackageFindings } from '../debian-package.ts';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
@@ -13,12 +13,12 @@ import {
   doctorInfoFinding,
   doctorSkippedFinding,
   doctorWarningFinding,
-} from '../finding.js';
-import { isMissing } from './machine.js';
-import { type ConfiguredMember, initialCluster, urlsOf } from './member.js';
-import { localPath } from './named-files.js';
-import { storedUrlFindings } from './stored-urls.js';
-import { isResolved } from './values.js';
+} from '../finding.ts';
+import { isMissing } from './machine.ts';
+import { type ConfiguredMember, initialCluster, urlsOf } from './member.ts';
+import { localPath } from './named-files.ts';
+import { storedUrlFindings } from './stored-urls.ts';
+import { isResolved } from './values.ts';
 
 /** The types of tmpfs and ramfs: statfs(2). */
 const memoryFileSystems = [0x01021994, 0x858458f6];

@@ -1,17 +1,17 @@
 // Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
 
 import { describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
-import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.js';
-import { quoteValue } from '../../util/format.js';
-import { didYouMean } from '../../util/nearest.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { readConfiguration } from './configuration-file.js';
-import { asVariable, flagsOf, otherVersionHint, parseFlagValue, unsupportedFlagFinding } from './flag-values.js';
-import type { ConfiguredMember } from './member.js';
-import type { SourceFiles } from './sources/files.js';
-import type { ProcessLaunch } from './sources/launch.js';
-import { startsUnresolved } from './values.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
+import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
+import { quoteValue } from '../../util/format.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.ts';
+import { readConfiguration } from './configuration-file.ts';
+import { asVariable, flagsOf, otherVersionHint, parseFlagValue, unsupportedFlagFinding } from './flag-values.ts';
+import type { ConfiguredMember } from './member.ts';
+import type { SourceFiles } from './sources/files.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
+import { startsUnresolved } from './values.ts';
 
 /** ETCD_* variables of distributions, images and Kubernetes services, which are not meant for etcd. */
 const foreignVariables =

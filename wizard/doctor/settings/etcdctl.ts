@@ -1,15 +1,15 @@
 // Compares an etcdctl command with the member that it connects to.
 
 import { inspectCertificate, pathExists } from '#pki';
-import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
-import type { DoctorCode, DoctorFinding } from '../finding.js';
-import { doctorErrorFinding, doctorSkippedFinding, toDoctorFindings } from '../finding.js';
-import { optionOf } from './clients.js';
-import type { ConfiguredMember, MemberUrl } from './member.js';
-import { isSecure, listenUrls, parseUrl, requiresClientCertificate, urlsOf } from './member.js';
-import { irregularFiles, readablePath, readCertificateIfPresent, readListIfPresent } from './named-files.js';
-import type { ProcessLaunch } from './sources/launch.js';
-import { isResolved } from './values.js';
+import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import type { DoctorCode, DoctorFinding } from '../finding.ts';
+import { doctorErrorFinding, doctorSkippedFinding, toDoctorFindings } from '../finding.ts';
+import { optionOf } from './clients.ts';
+import type { ConfiguredMember, MemberUrl } from './member.ts';
+import { isSecure, listenUrls, parseUrl, requiresClientCertificate, urlsOf } from './member.ts';
+import { irregularFiles, readablePath, readCertificateIfPresent, readListIfPresent } from './named-files.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
+import { isResolved } from './values.ts';
 
 const settingOf = (launch: ProcessLaunch, name: string): string | undefined =>
   optionOf(launch, name) ?? launch.environment.get(`ETCDCTL_${name.toUpperCase()}`);

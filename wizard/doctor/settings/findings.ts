@@ -1,7 +1,7 @@
 // `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
 
-import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
-import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -10,26 +10,26 @@ import {
   doctorInfoFinding,
   doctorSkippedFinding,
   doctorWarningFinding,
-} from '../finding.js';
-import { type DoctorReport, toDoctorReport } from '../skipped.js';
-import { bootstrapFindings } from './bootstrap.js';
-import { clientFindings } from './clients.js';
-import { withKeysInHint } from './configuration-file.js';
-import { dataFindings } from './data.js';
-import { resolveEffectiveSettings } from './effective.js';
-import { etcdctlFindings } from './etcdctl.js';
-import { machineFindings } from './machine.js';
-import { manifestCopyFindings } from './manifest-copies.js';
-import { type ConfiguredMember, listenUrls } from './member.js';
-import { referencedFileFindings } from './named-files.js';
-import { permissionFindings } from './permissions.js';
-import { podRule } from './pods.js';
-import { settingsRules, unauthenticatedUrls } from './rules.js';
-import { type SourceFile, SourceFiles } from './sources/files.js';
-import type { ProcessLaunch } from './sources/launch.js';
-import { findLaunchesInFile } from './sources/read.js';
-import { startupFailureRule } from './start.js';
-import { isResolved, placeholdersIn } from './values.js';
+} from '../finding.ts';
+import { type DoctorReport, toDoctorReport } from '../skipped.ts';
+import { bootstrapFindings } from './bootstrap.ts';
+import { clientFindings } from './clients.ts';
+import { withKeysInHint } from './configuration-file.ts';
+import { dataFindings } from './data.ts';
+import { resolveEffectiveSettings } from './effective.ts';
+import { etcdctlFindings } from './etcdctl.ts';
+import { machineFindings } from './machine.ts';
+import { manifestCopyFindings } from './manifest-copies.ts';
+import { type ConfiguredMember, listenUrls } from './member.ts';
+import { referencedFileFindings } from './named-files.ts';
+import { permissionFindings } from './permissions.ts';
+import { podRule } from './pods.ts';
+import { settingsRules, unauthenticatedUrls } from './rules.ts';
+import { type SourceFile, SourceFiles } from './sources/files.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
+import { findLaunchesInFile } from './sources/read.ts';
+import { startupFailureRule } from './start.ts';
+import { isResolved, placeholdersIn } from './values.ts';
 
 export interface MemberVerdict {
   readonly where: string;

@@ -1,12 +1,12 @@
 // Which flags and values etcd accepts.
 
 import { cipherSuiteNames, describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
-import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../members/engine/etcd-flags.js';
-import { didYouMean } from '../../util/nearest.js';
-import { type DoctorFinding, doctorErrorFinding } from '../finding.js';
-import { type MemberUrl, parseUrl } from './member.js';
-import { isResolved } from './values.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
+import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { type DoctorFinding, doctorErrorFinding } from '../finding.ts';
+import { type MemberUrl, parseUrl } from './member.ts';
+import { isResolved } from './values.ts';
 
 const choices: Readonly<Record<string, readonly string[]>> = {
   'initial-cluster-state': ['new', 'existing'],

@@ -3,11 +3,11 @@
 import { stat } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { quoteShellIfNeeded } from '#templates';
-import { isIpAddress, isUnspecified } from '../../plan/address.js';
-import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
-import type { ConfiguredMember } from './member.js';
-import type { ProcessLaunch } from './sources/launch.js';
-import { allListenUrls } from './start.js';
+import { isIpAddress, isUnspecified } from '../../plan/address.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.ts';
+import type { ConfiguredMember } from './member.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
+import { allListenUrls } from './start.ts';
 
 /** False for a path that the caller may not inspect. */
 export const isMissing = (path: string): Promise<boolean> =>

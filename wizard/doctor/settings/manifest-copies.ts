@@ -3,10 +3,10 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parse } from 'yaml';
-import { isReadDenied } from '../../util/file-access.js';
-import { valueAt } from '../../util/input.js';
-import type { DoctorFinding } from '../finding.js';
-import { doctorSkippedFinding, doctorWarningFinding } from '../finding.js';
+import { isReadDenied } from '../../util/file-access.ts';
+import { valueAt } from '../../util/input.ts';
+import type { DoctorFinding } from '../finding.ts';
+import { doctorSkippedFinding, doctorWarningFinding } from '../finding.ts';
 
 const maxFiles = 200;
 const maxFileBytes = 1 << 20;

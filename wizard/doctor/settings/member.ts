@@ -1,6 +1,6 @@
-import type { EtcdVersion } from '../../members/engine/etcd-flags.js';
-import type { DoctorFinding } from '../finding.js';
-import type { ProcessLaunch } from './sources/launch.js';
+import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
+import type { DoctorFinding } from '../finding.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
 
 /** Values by the name of etcd's flag. Booleans are `true` or `false`; empty values are left out. */
 export type MemberFlagValues = ReadonlyMap<string, string>;

@@ -14,13 +14,13 @@ import {
   readCertificates,
   readRevocationList,
 } from '#pki';
-import { withRepairHints } from '../../certificates/verify/repair.js';
-import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
-import { isUnspecified } from '../../plan/address.js';
-import { isReadDenied } from '../../util/file-access.js';
-import { quoteValue } from '../../util/format.js';
-import { caFileFindings } from '../ca-file.js';
-import { isOfOtherCa } from '../connection.js';
+import { withRepairHints } from '../../certificates/verify/repair.ts';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
+import { isUnspecified } from '../../plan/address.ts';
+import { isReadDenied } from '../../util/file-access.ts';
+import { quoteValue } from '../../util/format.ts';
+import { caFileFindings } from '../ca-file.ts';
+import { isOfOtherCa } from '../connection.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
@@ -28,13 +28,13 @@ import {
   doctorSkippedFinding,
   doctorWarningFinding,
   toDoctorFindings,
-} from '../finding.js';
-import { type ConfiguredMember, isSecure, type TlsFlagPrefix, tlsFlagPrefixes, urlsOf } from './member.js';
-import { findIssuerFile, findSeparateCa, withOpenIssuer } from './separate-ca.js';
-import type { SourceFiles } from './sources/files.js';
-import type { ProcessLaunch } from './sources/launch.js';
-import { loadsCertificates } from './start.js';
-import { isResolved } from './values.js';
+} from '../finding.ts';
+import { type ConfiguredMember, isSecure, type TlsFlagPrefix, tlsFlagPrefixes, urlsOf } from './member.ts';
+import { findIssuerFile, findSeparateCa, withOpenIssuer } from './separate-ca.ts';
+import type { SourceFiles } from './sources/files.ts';
+import type { ProcessLaunch } from './sources/launch.ts';
+import { loadsCertificates } from './start.ts';
+import { isResolved } from './values.ts';
 
 /** A certificate as a command line names it. */
 export interface ConfiguredCertificate {

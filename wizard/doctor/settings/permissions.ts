@@ -5,13 +5,13 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { quoteShellIfNeeded } from '#templates';
-import { isReadDenied } from '../../util/file-access.js';
-import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorSkippedFinding } from '../finding.js';
-import { isMissing } from './machine.js';
-import { type ConfiguredMember, tlsFlagPrefixes } from './member.js';
-import { localPath } from './named-files.js';
-import type { UnitAccount } from './sources/unit-account.js';
-import { loadsCertificates } from './start.js';
+import { isReadDenied } from '../../util/file-access.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorInfoFinding, doctorSkippedFinding } from '../finding.ts';
+import { isMissing } from './machine.ts';
+import { type ConfiguredMember, tlsFlagPrefixes } from './member.ts';
+import { localPath } from './named-files.ts';
+import type { UnitAccount } from './sources/unit-account.ts';
+import { loadsCertificates } from './start.ts';
 
 interface Credentials {
   readonly uid: number;

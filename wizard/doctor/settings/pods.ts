@@ -1,15 +1,15 @@
 // Checks the pod that a member runs in.
 
-import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
-import { asRecord } from '../../util/input.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.js';
-import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.js';
-import { findContainingMount } from './sources/container.js';
-import type { PodContainer } from './sources/launch.js';
-import { mountsOf } from './sources/manifest.js';
-import { asMappingList } from './sources/yaml.js';
-import { loadsCertificates } from './start.js';
-import { isResolved } from './values.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
+import { asRecord } from '../../util/input.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.ts';
+import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.ts';
+import { findContainingMount } from './sources/container.ts';
+import type { PodContainer } from './sources/launch.ts';
+import { mountsOf } from './sources/manifest.ts';
+import { asMappingList } from './sources/yaml.ts';
+import { loadsCertificates } from './start.ts';
+import { isResolved } from './values.ts';
 
 type PodRule = (pod: PodContainer, member: ConfiguredMember) => DoctorFinding[];
 

@@ -1,15 +1,15 @@
 // Misconfigurations with which a member starts, but is unprotected, unreachable, or fails after an upgrade.
 
-import { etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.js';
-import { isLoopback, isUnspecified } from '../../plan/address.js';
+import { etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
+import { isLoopback, isUnspecified } from '../../plan/address.ts';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
   doctorErrorFinding,
   doctorInfoFinding,
   doctorWarningFinding,
-} from '../finding.js';
-import { removedFlagHint } from './flag-values.js';
+} from '../finding.ts';
+import { removedFlagHint } from './flag-values.ts';
 import {
   type ConfiguredMember,
   initialCluster,
@@ -23,7 +23,7 @@ import {
   tlsFlagPrefixes,
   urlsOf,
   usesAutoTls,
-} from './member.js';
+} from './member.ts';
 
 const advertiseFlags = { '': 'advertise-client-urls', 'peer-': 'initial-advertise-peer-urls' } as const;
 

@@ -1,9 +1,9 @@
 // The combinations of settings with which etcd does not start: `Config.Validate`, its listeners and `VerifyBootstrap`.
 
-import { isReleaseBefore } from '../../members/engine/etcd-flags.js';
-import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.js';
-import { doctorErrorFinding } from '../finding.js';
-import { isValidUrl } from './flag-values.js';
+import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
+import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.ts';
+import { doctorErrorFinding } from '../finding.ts';
+import { isValidUrl } from './flag-values.ts';
 import {
   type ConfiguredMember,
   initialCluster,
@@ -15,8 +15,8 @@ import {
   type TlsFlagPrefix,
   tlsFlagPrefixes,
   urlsOf,
-} from './member.js';
-import { isResolved } from './values.js';
+} from './member.ts';
+import { isResolved } from './values.ts';
 
 type Refusal = readonly [what: string, hint: string];
 type Check = (member: ConfiguredMember) => readonly Refusal[];

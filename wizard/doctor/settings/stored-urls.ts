@@ -6,10 +6,10 @@ import { ClusterError } from '#cluster';
 import { readSnapshotMembers, type SnapshotMember } from '#cluster/snapshots';
 import { PkiError, readBytes } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.js';
-import { quoteValue } from '../../util/format.js';
-import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.js';
-import { type ConfiguredMember, listenUrls, type MemberUrl, parseUrl, urlsOf } from './member.js';
+import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.ts';
+import { quoteValue } from '../../util/format.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.ts';
+import { type ConfiguredMember, listenUrls, type MemberUrl, parseUrl, urlsOf } from './member.ts';
 
 /** A segment of the log has 64 MB, and one more entry. */
 const maxFileBytes = 128 * 1024 * 1024;

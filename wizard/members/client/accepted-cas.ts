@@ -4,8 +4,8 @@
 import { connect as connectSocket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { connect } from 'node:tls';
-import { type ConnectionAttempt, optionsOf, runAttempt } from './handshake.js';
-import { currentTransport } from './transport.js';
+import { type ConnectionAttempt, optionsOf, runAttempt } from './handshake.ts';
+import { currentTransport } from './transport.ts';
 
 const handshakeRecord = 22;
 const certificateRequest = 13;

@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { backupSettings, type Plan } from '../../plan/plan.js';
-import { isInFuture } from '../../util/clock-skew.js';
-import { snapshotTime } from './snapshot-save.js';
+import { backupSettings, type Plan } from '../../plan/plan.ts';
+import { isInFuture } from '../../util/clock-skew.ts';
+import { snapshotTime } from './snapshot-save.ts';
 
 export interface Backup {
   readonly path: string;

@@ -3,9 +3,9 @@
 
 import * as z from 'zod';
 import type { EtcdClient } from '#cluster';
-import { parseJson } from '../../util/input.js';
-import { responseTimeoutMs } from './health.js';
-import { clusterUpkeepPrefix } from './upkeep-reports.js';
+import { parseJson } from '../../util/input.ts';
+import { responseTimeoutMs } from './health.ts';
+import { clusterUpkeepPrefix } from './upkeep-reports.ts';
 
 /** Times are in ms since 1970. */
 const stampSchema = z.object({

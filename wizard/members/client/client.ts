@@ -1,18 +1,18 @@
 import { join } from 'node:path';
 import { ChannelPool, type ClientTls, ClusterError, connectionFailuresOf, EtcdClient } from '#cluster';
 import { type ClientFiles, readClientFiles } from '#pki';
-import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../../dir/admin-files.js';
-import { readAdminLogin } from '../../dir/admin-login.js';
-import { kitFiles } from '../../dir/layout.js';
-import { ownerHint } from '../../dir/ownership.js';
-import { readPassword } from '../../dir/passwords.js';
-import { apiServerUser } from '../../plan/applications.js';
-import type { Member } from '../../plan/plan.js';
-import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { commandChannels, currentTransport } from './transport.js';
+import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../../dir/admin-files.ts';
+import { readAdminLogin } from '../../dir/admin-login.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import { ownerHint } from '../../dir/ownership.ts';
+import { readPassword } from '../../dir/passwords.ts';
+import { apiServerUser } from '../../plan/applications.ts';
+import type { Member } from '../../plan/plan.ts';
+import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { commandChannels, currentTransport } from './transport.ts';
 
 function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
   const inDir = (path: string | undefined): string | undefined => path && join(dir, path);

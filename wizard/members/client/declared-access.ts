@@ -1,7 +1,7 @@
 import { type AccessDeclaration, endDateRole } from '#cluster';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { plannedEndDates } from '../../plan/until.js';
-import { fromPlanPermission, mergePermissionsByRange, toStoredPermission } from './permissions.js';
+import { type Plan, usersOf } from '../../plan/plan.ts';
+import { plannedEndDates } from '../../plan/until.ts';
+import { fromPlanPermission, mergePermissionsByRange, toStoredPermission } from './permissions.ts';
 
 /** The users, roles and end dates with which a new cluster starts, without password hashes. */
 export const declareAccess = (plan: Plan): AccessDeclaration => ({

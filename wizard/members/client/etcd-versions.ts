@@ -1,11 +1,11 @@
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
-import { clientUrl, type Member } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { parseJson } from '../../util/input.js';
-import { responseTimeoutMs } from './health.js';
-import { fetchPage } from './pages.js';
-import { rootTls, versionSchema } from './versions.js';
+import { clientUrl, type Member } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { parseJson } from '../../util/input.ts';
+import { responseTimeoutMs } from './health.ts';
+import { fetchPage } from './pages.ts';
+import { rootTls, versionSchema } from './versions.ts';
 
 /**
  * `etcdcluster` is the version of the data. It is below the member's own during an upgrade or a prepared downgrade.

@@ -3,7 +3,7 @@ import { request } from 'node:https';
 import { isIP } from 'node:net';
 import { type ConnectionOptions, connect, type SecureVersion, type TLSSocket } from 'node:tls';
 import { withTimeout } from '#cluster';
-import { currentTransport, tunnelOption } from './transport.js';
+import { currentTransport, tunnelOption } from './transport.ts';
 
 // Opens single TLS connections to an endpoint to see how it behaves. Accepts any certificate; live.ts checks them.
 

@@ -3,9 +3,9 @@
 // announces itself. On an idle cluster, that member would never serve clients.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Member, Plan } from '../../plan/plan.js';
-import { withRootClient } from './client.js';
-import { responseTimeoutMs } from './health.js';
+import type { Member, Plan } from '../../plan/plan.ts';
+import { withRootClient } from './client.ts';
+import { responseTimeoutMs } from './health.ts';
 
 const intervalMs = 1_000;
 

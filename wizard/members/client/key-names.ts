@@ -1,8 +1,8 @@
 // Reads the names of keys, without their values.
 
 import { type EtcdClient, keyFromLatin1 } from '#cluster';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { EffectivePermissions } from './permissions.js';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { EffectivePermissions } from './permissions.ts';
 
 /** The most keys to read from each permitted range. A Patroni cluster has about ten keys. */
 const maxKeys = 10_000;

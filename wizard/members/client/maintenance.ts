@@ -2,9 +2,9 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { type EndpointStatus, isLeader, respondingMembers, serves } from './survey.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type EndpointStatus, isLeader, respondingMembers, serves } from './survey.ts';
 
 /** A member copies its whole store: etcd needs about 10 s per GB on a slow disk. */
 const timeoutMs = 600_000;

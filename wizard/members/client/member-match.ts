@@ -1,7 +1,7 @@
 // Decides which entry of the cluster's member list belongs to which member of the plan.
 
 import type { MemberInfo } from '#cluster';
-import { type Member, peerUrl } from '../../plan/plan.js';
+import { type Member, peerUrl } from '../../plan/plan.ts';
 
 /**
  * Finds a member's entry. The name decides, because it is stored with the data, while addresses can be moved or

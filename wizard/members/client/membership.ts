@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
-import type { Member } from '../../plan/plan.js';
-import { peerUrl, quorumSize } from '../../plan/plan.js';
-import { successfulResults } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { beginWork } from '../../util/errors/work.js';
-import { pluralize } from '../../util/format.js';
-import { hasPeerUrlOf, listEntryOf, occupantOf } from './member-match.js';
-import { isLeader, respondingMembers } from './survey.js';
+import type { Member } from '../../plan/plan.ts';
+import { peerUrl, quorumSize } from '../../plan/plan.ts';
+import { successfulResults } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { pluralize } from '../../util/format.ts';
+import { hasPeerUrlOf, listEntryOf, occupantOf } from './member-match.ts';
+import { isLeader, respondingMembers } from './survey.ts';
 
 /** The endpoint of the leader; undefined if there is none. */
 export const findLeader = async (client: EtcdClient, signal: AbortSignal): Promise<string | undefined> =>

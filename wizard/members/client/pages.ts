@@ -1,6 +1,6 @@
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import { sendRequest } from '../../util/http.js';
-import { tunnelOption } from './transport.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.ts';
+import { sendRequest } from '../../util/http.ts';
+import { tunnelOption } from './transport.ts';
 
 const maxResponseBytes = 8 * 1024 * 1024;
 

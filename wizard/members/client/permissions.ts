@@ -9,8 +9,8 @@ import {
   subtractIntervals,
   union,
 } from '#cluster';
-import { keyRange, type PlanPermission } from '../../plan/permissions.js';
-import { type Access, rootUserAndRole } from '../../plan/plan.js';
+import { keyRange, type PlanPermission } from '../../plan/permissions.ts';
+import { type Access, rootUserAndRole } from '../../plan/plan.ts';
 
 /** The keys that a user or a role can read and write. */
 export interface EffectivePermissions {

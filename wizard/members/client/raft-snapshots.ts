@@ -5,14 +5,14 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import type { Session } from '../../dir/session.js';
-import { clientUrl, type Member } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { formatNames } from '../../util/format.js';
-import { fetchPage } from './pages.js';
-import { slowMemberTimeoutMs } from './survey.js';
-import { rootTls } from './versions.js';
+import type { Session } from '../../dir/session.ts';
+import { clientUrl, type Member } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { formatNames } from '../../util/format.ts';
+import { fetchPage } from './pages.ts';
+import { slowMemberTimeoutMs } from './survey.ts';
+import { rootTls } from './versions.ts';
 
 type Site = Pick<Session, 'dir' | 'signal' | 'report'>;
 

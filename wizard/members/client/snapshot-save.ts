@@ -3,9 +3,9 @@ import { dirname } from 'node:path';
 import { ClusterError, connectionFailureOf, type EtcdClient } from '#cluster';
 import type { SnapshotStatus } from '#cluster/snapshots';
 import { isNonRegularFile, pathExists, privateMode, syncFolder } from '#pki';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { hasResponded, requestStatus, serves, slowMemberTimeoutMs, surveyTimeoutMs } from './survey.js';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { hasResponded, requestStatus, serves, slowMemberTimeoutMs, surveyTimeoutMs } from './survey.ts';
 
 interface SaveOptions {
   readonly client: EtcdClient;

@@ -9,10 +9,10 @@ import {
   type MemberInfo,
   type MemberStatus,
 } from '#cluster';
-import type { Session } from '../../dir/session.js';
-import { clientUrl, type Member, type Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { withRootClient } from './client.js';
+import type { Session } from '../../dir/session.ts';
+import { clientUrl, type Member, type Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { withRootClient } from './client.ts';
 
 /** A member that takes longer counts as down. */
 export const surveyTimeoutMs = 3_000;

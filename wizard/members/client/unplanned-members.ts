@@ -1,12 +1,12 @@
 // The cluster says who its members are. The plan may be outdated, so it only says where to ask.
 
 import type { MemberInfo } from '#cluster';
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import type { Member } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { matchMembers } from './member-match.js';
-import { hasResponded, type MemberResponse, type RespondingMember, type SurveySite, surveyMembers } from './survey.js';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.ts';
+import type { Member } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { matchMembers } from './member-match.ts';
+import { hasResponded, type MemberResponse, type RespondingMember, type SurveySite, surveyMembers } from './survey.ts';
 
 /** A member that the cluster lists, and the plan lacks. */
 export type UnplannedMember =

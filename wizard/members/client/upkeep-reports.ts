@@ -2,9 +2,9 @@
 
 import * as z from 'zod';
 import { type EtcdClient, keysWithPrefix } from '#cluster';
-import { parseJson } from '../../util/input.js';
-import { responseTimeoutMs } from './health.js';
-import { versionSchema } from './versions.js';
+import { parseJson } from '../../util/input.ts';
+import { responseTimeoutMs } from './health.ts';
+import { versionSchema } from './versions.ts';
 
 export const upkeepPrefix = '/quorate/upkeep/';
 

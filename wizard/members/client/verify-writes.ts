@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { EtcdClient } from '#cluster';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { connectAsRoot } from './client.js';
-import { retryUntil } from './membership.js';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { connectAsRoot } from './client.ts';
+import { retryUntil } from './membership.ts';
 
 export interface VerifyOptions {
   /** Absolute. */

@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { readTextIfPresent } from '#pki';
-import { adminFiles } from '../../dir/admin-files.js';
-import { clientUrl, type Plan } from '../../plan/plan.js';
-import { parseJson } from '../../util/input.js';
-import { responseTimeoutMs } from './health.js';
-import { fetchPage, type TlsCredentials } from './pages.js';
+import { adminFiles } from '../../dir/admin-files.ts';
+import { clientUrl, type Plan } from '../../plan/plan.ts';
+import { parseJson } from '../../util/input.ts';
+import { responseTimeoutMs } from './health.ts';
+import { fetchPage, type TlsCredentials } from './pages.ts';
 
 export const versionSchema = z.string().regex(/^[\w.+-]{1,40}$/);
 

@@ -1,6 +1,6 @@
 import { isFolder, pathExists } from '#pki';
-import type { Plan } from '../../plan/plan.js';
-import { engineFor, enginesByName } from './engines.js';
+import type { Plan } from '../../plan/plan.ts';
+import { engineFor, enginesByName } from './engines.ts';
 
 /** The state of a member's Raft log and database. */
 export type DataState = 'there' | 'missing' | "another engine's";

@@ -6,9 +6,9 @@ import type {
   SnapshotSummary,
 } from '#cluster/snapshots';
 import type { MemberUnit, Variables } from '#templates';
-import type { EngineName } from '../../plan/plan.js';
-import type { Finding } from '../../util/errors/finding.js';
-import type { Release, ReleaseRequest } from '../packaging/release.js';
+import type { EngineName } from '../../plan/plan.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import type { Release, ReleaseRequest } from '../packaging/release.ts';
 
 /** A program on this machine, with its arguments. */
 export interface Executable {

@@ -1,7 +1,7 @@
-import type { EngineName, Plan } from '../../plan/plan.js';
-import type { Engine } from './engine.js';
-import { etcdEngine } from './etcd.js';
-import { includedEngine } from './included.js';
+import type { EngineName, Plan } from '../../plan/plan.ts';
+import type { Engine } from './engine.ts';
+import { etcdEngine } from './etcd.ts';
+import { includedEngine } from './included.ts';
 
 export const enginesByName: Readonly<Record<EngineName, Engine>> = { included: includedEngine, etcd: etcdEngine };
 

@@ -1,8 +1,8 @@
 // The flaws in etcd's access control, from its changelogs.
 
 import coerce from 'semver/functions/coerce.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { latestEtcdReleases } from './etcd-versions.js';
+import type { Finding } from '../../util/errors/finding.ts';
+import { latestEtcdReleases } from './etcd-versions.ts';
 
 /** The day on which the table was last compared with etcd's changelogs. */
 export const etcdFlawsDate = '2026-12-28';

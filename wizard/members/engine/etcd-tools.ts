@@ -3,10 +3,10 @@
 import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { ensureFolder, pathExists, replaceFile } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { findInPath } from '../../util/find-in-path.js';
-import type { DownloadOptions } from '../packaging/downloads.js';
-import type { TarEntry } from '../packaging/tar.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { findInPath } from '../../util/find-in-path.ts';
+import type { DownloadOptions } from '../packaging/downloads.ts';
+import type { TarEntry } from '../packaging/tar.ts';
 
 /** Not in the cache, which may be deleted: the data of members depends on this version. */
 const toolsFolder = (): string => join(process.env.XDG_DATA_HOME || join(homedir(), '.local/share'), 'quorate/bin');
@@ -30,7 +30,7 @@ export async function readLocalEtcd(
     throw new WizardError('engine-missing', 'there is no etcd in PATH, and Quorate installs it only on Linux', {
       hint: 'use the included store, or install etcd; on macOS: brew install etcd',
     });
-  const { readEtcd } = await import('../packaging/etcd.js');
+  const { readEtcd } = await import('../packaging/etcd.ts');
   return readEtcd(source, { ...options, architecture: undefined });
 }
 

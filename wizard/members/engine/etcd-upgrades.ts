@@ -4,9 +4,9 @@
 import coerce from 'semver/functions/coerce.js';
 import satisfies from 'semver/functions/satisfies.js';
 import type { V2Request } from '#cluster/snapshots';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import { latestEtcdReleases } from './etcd-versions.js';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import { latestEtcdReleases } from './etcd-versions.ts';
 
 export interface VersionChange {
   readonly from: string;

@@ -1,7 +1,7 @@
 // The versions of etcd that Quorate installs and recommends.
 
 import coerce from 'semver/functions/coerce.js';
-import type { Finding } from '../../util/errors/finding.js';
+import type { Finding } from '../../util/errors/finding.ts';
 
 /** For new clusters. */
 export const defaultEtcdVersion = '3.6.18';

@@ -4,14 +4,14 @@ import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { listFolder, peerNameIn } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
-import { isMacos } from '../../util/macos.js';
-import type { Engine } from './engine.js';
-import type { EtcdVersion } from './etcd-flags.js';
-import { versionWarnings } from './etcd-flaws.js';
-import { findIgnoredSettings } from './etcd-settings.js';
-import { findEtcdTool } from './etcd-tools.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { isMacos } from '../../util/macos.ts';
+import type { Engine } from './engine.ts';
+import type { EtcdVersion } from './etcd-flags.ts';
+import { versionWarnings } from './etcd-flaws.ts';
+import { findIgnoredSettings } from './etcd-settings.ts';
+import { findEtcdTool } from './etcd-tools.ts';
 import {
   checkRestoredData,
   checkVersion,
@@ -19,7 +19,7 @@ import {
   installHint,
   latestEtcdReleases,
   unrecordedImageVersion,
-} from './etcd-versions.js';
+} from './etcd-versions.ts';
 
 const loadSnapshots = () => import('#cluster/snapshots');
 
@@ -65,7 +65,7 @@ export const etcdEngine: Engine = {
     const fallback = request.hasUnrecordedVersion ? latestEtcdReleases[5] : defaultEtcdVersion;
     const source = request.etcd ?? (request.peerVersions && (request.peerVersions[0] ?? fallback));
     if (source === undefined) return undefined;
-    return (await import('../packaging/etcd.js')).etcdRelease(source, request);
+    return (await import('../packaging/etcd.ts')).etcdRelease(source, request);
   },
   image: async () => undefined,
   checkRestoredData,

@@ -1,11 +1,11 @@
 // Keeps new clusters off the versions of etcd that do not enforce permissions.
 
-import type { Session } from '../../dir/session.js';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { engineFor } from './engines.js';
-import { defaultEtcdVersion } from './etcd-versions.js';
+import type { Session } from '../../dir/session.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { engineFor } from './engines.ts';
+import { defaultEtcdVersion } from './etcd-versions.ts';
 
 /** Says how members on hosts get a version without the flaw. */
 export function fixedEtcdOnHosts({ cluster }: Plan): string {

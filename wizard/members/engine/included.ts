@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { listFolder, pathExists } from '#pki';
-import { memberFiles } from '../../dir/layout.js';
-import { exitCodes } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
-import { semiSpaceFlag } from '../../util/v8-flags.js';
-import { imageName, mainScriptPath, version } from '../../version.js';
-import type { ReleaseRequest } from '../packaging/release.js';
-import type { Engine } from './engine.js';
+import { memberFiles } from '../../dir/layout.ts';
+import { exitCodes } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { semiSpaceFlag } from '../../util/v8-flags.ts';
+import { imageName, mainScriptPath, version } from '../../version.ts';
+import type { ReleaseRequest } from '../packaging/release.ts';
+import type { Engine } from './engine.ts';
 
 function loadPackaging({ etcd }: ReleaseRequest) {
   if (etcd !== undefined) throw usageError('--etcd is for engine: etcd', 'the plan says engine: included');
-  return import('../packaging/included.js');
+  return import('../packaging/included.ts');
 }
 
 const loadSnapshots = () => import('#cluster/snapshots');

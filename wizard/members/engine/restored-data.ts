@@ -1,8 +1,8 @@
-import { recordRestoredCluster } from '../../dir/restore-history.js';
-import { recordRevisionSettled } from '../../dir/restore-record.js';
-import type { Session } from '../../dir/session.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Engine } from './engine.js';
+import { recordRestoredCluster } from '../../dir/restore-history.ts';
+import { recordRevisionSettled } from '../../dir/restore-record.ts';
+import type { Session } from '../../dir/session.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Engine } from './engine.ts';
 
 /**
  * Call before any member stops.

@@ -2,10 +2,10 @@
 // result, and rollouts act on it. Pure.
 
 import coerce from 'semver/functions/coerce.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames } from '../../util/format.js';
-import { checkStoredData, checkUpgrade, findRejectedSettings, minorOf, preparationsFor } from './etcd-upgrades.js';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames } from '../../util/format.ts';
+import { checkStoredData, checkUpgrade, findRejectedSettings, minorOf, preparationsFor } from './etcd-upgrades.ts';
 
 /** A version is undefined if it is unknown. */
 export interface MemberVersionFacts {

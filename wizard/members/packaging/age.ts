@@ -3,7 +3,7 @@
 import { ReadableStream as NodeReadableStream } from 'node:stream/web';
 import { Decrypter, Encrypter, identityToRecipient } from 'age-encryption';
 import { readText } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /**
  * Reads one chunk ahead. `Readable.toWeb` would take its limit in bytes for a number of chunks, and buffer a whole

@@ -1,10 +1,10 @@
 import { hash } from 'node:crypto';
 import { publicMode, replaceFile } from '#pki';
-import { version } from '../../version.js';
-import type { Platform } from './contents.js';
-import { placeAtInstallPath, releaseFiles, relocatableHeader } from './contents.js';
-import { packCompressedTar, parentFolderEntries } from './tar.js';
-import { requireWorkingRelease } from './trial.js';
+import { version } from '../../version.ts';
+import type { Platform } from './contents.ts';
+import { placeAtInstallPath, releaseFiles, relocatableHeader } from './contents.ts';
+import { packCompressedTar, parentFolderEntries } from './tar.ts';
+import { requireWorkingRelease } from './trial.ts';
 
 /** Where an archive puts a version. Older ones stay beside it. */
 export const releaseInstallPath = (of: string): string => `/opt/quorate/${of}`;

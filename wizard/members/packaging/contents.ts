@@ -2,13 +2,13 @@
 
 import { readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { semiSpaceFlag } from '../../util/v8-flags.js';
-import { mainScriptPath, version } from '../../version.js';
-import { combinedRequirements, type LibraryRequirements } from './elf.js';
-import { listFileEntries, prefixEntryPaths, readManifest } from './packages.js';
-import type { Code } from './reuse.js';
-import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.js';
-import type { TarEntry } from './tar.js';
+import { semiSpaceFlag } from '../../util/v8-flags.ts';
+import { mainScriptPath, version } from '../../version.ts';
+import { combinedRequirements, type LibraryRequirements } from './elf.ts';
+import { listFileEntries, prefixEntryPaths, readManifest } from './packages.ts';
+import type { Code } from './reuse.ts';
+import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.ts';
+import type { TarEntry } from './tar.ts';
 
 /** The folder of the package quorate. */
 export const packageRoot = resolve(dirname(mainScriptPath), '../..');

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { completionScripts } from '#templates';
-import { version } from '../../version.js';
-import type { Platform } from './contents.js';
-import { nativeRequirements, nodeLicensePath, packageRoot, placeAtInstallPath, releaseFiles } from './contents.js';
-import { noticesName } from './sbom.js';
-import { packCompressedTar, parentFolderEntries, readEntryContent, type TarEntry } from './tar.js';
+import { version } from '../../version.ts';
+import type { Platform } from './contents.ts';
+import { nativeRequirements, nodeLicensePath, packageRoot, placeAtInstallPath, releaseFiles } from './contents.ts';
+import { noticesName } from './sbom.ts';
+import { packCompressedTar, parentFolderEntries, readEntryContent, type TarEntry } from './tar.ts';
 
 // Builds a Debian package. It installs under /usr, because /opt and /usr/local belong to the administrator.
 

@@ -1,17 +1,17 @@
 // Builds releases from what the hosts already have, without a download.
 
 import * as z from 'zod';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { parseJson } from '../../util/input.js';
-import { releaseInstallPath } from './archive.js';
-import { nodeLicenseLink, nodeLicensePath, type Platform } from './contents.js';
-import { packImage } from './image.js';
-import { defaultNodeVersion, describeUnpatchedNode, isKnownPatchedNode } from './node-versions.js';
-import { checkOwnNode, ownPlatform } from './own-platform.js';
-import { platformWithNode } from './platform.js';
-import { type DeployedRelease, formatRelease, type ReleaseRequest } from './release.js';
-import { bytesAt, gzipFast, isGzip, readArchive, type TarEntry } from './tar.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { parseJson } from '../../util/input.ts';
+import { releaseInstallPath } from './archive.ts';
+import { nodeLicenseLink, nodeLicensePath, type Platform } from './contents.ts';
+import { packImage } from './image.ts';
+import { defaultNodeVersion, describeUnpatchedNode, isKnownPatchedNode } from './node-versions.ts';
+import { checkOwnNode, ownPlatform } from './own-platform.ts';
+import { platformWithNode } from './platform.ts';
+import { type DeployedRelease, formatRelease, type ReleaseRequest } from './release.ts';
+import { bytesAt, gzipFast, isGzip, readArchive, type TarEntry } from './tar.ts';
 
 export const damagedError = (deployed: DeployedRelease): WizardError =>
   new WizardError(

@@ -8,9 +8,9 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { cacheFolder } from '../../util/fast-loading.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { cacheFolder } from '../../util/fast-loading.ts';
 
 export interface DownloadOptions {
   readonly signal: AbortSignal;
@@ -73,7 +73,7 @@ async function downloadVerified(archive: PublishedArchive, options: DownloadOpti
   const path = join(cacheFolder(), `${program}-v${version}`, name);
   if (await pathExists(path)) return path;
   const base = `${server.replace(/\/$/, '')}/v${version}`;
-  const { downloadBytes, NotFoundError } = await import('./http.js');
+  const { downloadBytes, NotFoundError } = await import('./http.ts');
   const download = (file: string, responseMs?: number): Promise<Buffer> => {
     const url = `${base}/${file}`;
     progress(`downloading ${withoutCredentials(url)}`);

@@ -4,11 +4,11 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { machine, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { WizardError } from '../../util/errors/errors.js';
-import { downloadEtcd, etcdSums, isVersion, readVerified } from './downloads.js';
-import { readElfArchitecture, readElfRequirements } from './elf.js';
-import { type DeployedRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.js';
-import { packCompressedTar, parentFolderEntries, readArchive, type TarEntry } from './tar.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { downloadEtcd, etcdSums, isVersion, readVerified } from './downloads.ts';
+import { readElfArchitecture, readElfRequirements } from './elf.ts';
+import { type DeployedRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.ts';
+import { packCompressedTar, parentFolderEntries, readArchive, type TarEntry } from './tar.ts';
 
 const versionTimeoutMs = 10_000;
 

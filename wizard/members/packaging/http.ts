@@ -1,6 +1,6 @@
 // Downloads a file.
 
-import { sendRequest } from '../../util/http.js';
+import { sendRequest } from '../../util/http.ts';
 
 const defaultResponseTimeoutMs = 30_000;
 const maxRedirects = 5;

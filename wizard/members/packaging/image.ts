@@ -1,15 +1,15 @@
 import { hash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import { imageName, version } from '../../version.js';
-import { executableLinkPath, releaseInstallPath } from './archive.js';
-import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.js';
-import { describeImageObstacle } from './node-versions.js';
-import { checkOwnNode, ownLibraries } from './own-platform.js';
-import { choosePlatform, ownArchitecture, type PlatformOptions } from './platform.js';
-import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import { imageName, version } from '../../version.ts';
+import { executableLinkPath, releaseInstallPath } from './archive.ts';
+import { nativeRequirements, type Platform, placeAtInstallPath, releaseFiles } from './contents.ts';
+import { describeImageObstacle } from './node-versions.ts';
+import { checkOwnNode, ownLibraries } from './own-platform.ts';
+import { choosePlatform, ownArchitecture, type PlatformOptions } from './platform.ts';
+import { gzipFast, parentFolderEntries, streamTar, type TarEntry } from './tar.ts';
 
 /** The architecture names of container images, where they differ from `uname -m`. */
 export const imageArchitectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64', i686: '386' };

@@ -3,9 +3,9 @@
 
 import { createHash, hash } from 'node:crypto';
 import * as z from 'zod';
-import { WizardError } from '../../util/errors/errors.js';
-import { parseJson } from '../../util/input.js';
-import { imageName, version } from '../../version.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { parseJson } from '../../util/input.ts';
+import { imageName, version } from '../../version.ts';
 import {
   codeIdPath,
   nativeRequirements,
@@ -13,20 +13,20 @@ import {
   type Platform,
   placeAtInstallPath,
   releaseFiles,
-} from './contents.js';
-import { damagedError, packDeployedImage, platformOfDeployed, platformOfDeployedImage } from './deployed.js';
-import { readVerified } from './downloads.js';
-import { readElfArchitecture } from './elf.js';
+} from './contents.ts';
+import { damagedError, packDeployedImage, platformOfDeployed, platformOfDeployedImage } from './deployed.ts';
+import { readVerified } from './downloads.ts';
+import { readElfArchitecture } from './elf.ts';
 import {
   buildContainerImage,
   chooseImagePlatform,
   imageArchitectures,
   packImage,
   sharedLibraryEntries,
-} from './image.js';
-import { choosePlatform, warnOfOutdatedNode } from './platform.js';
-import { type DeployedRelease, formatRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.js';
-import { chooseReuse, isSameCode, type Reuse } from './reuse.js';
+} from './image.ts';
+import { choosePlatform, warnOfOutdatedNode } from './platform.ts';
+import { type DeployedRelease, formatRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.ts';
+import { chooseReuse, isSameCode, type Reuse } from './reuse.ts';
 import {
   bytesAt,
   packCompressedTar,
@@ -34,8 +34,8 @@ import {
   readArchive,
   readEntryContent,
   type TarEntry,
-} from './tar.js';
-import { requireWorkingRelease } from './trial.js';
+} from './tar.ts';
+import { requireWorkingRelease } from './trial.ts';
 
 async function buildHash(files: readonly TarEntry[]): Promise<string> {
   const whole = createHash('sha256');

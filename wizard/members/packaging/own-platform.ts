@@ -5,17 +5,17 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { machine, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { mainScriptPath } from '../../version.js';
-import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
-import { readElfRequirements } from './elf.js';
+import { mainScriptPath } from '../../version.ts';
+import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.ts';
+import { readElfRequirements } from './elf.ts';
 import {
   externalPackageNames,
   isDevelopmentFile,
   listFileEntries,
   prefixEntryPaths,
   resolveDependencies,
-} from './packages.js';
-import type { TarEntry } from './tar.js';
+} from './packages.ts';
+import type { TarEntry } from './tar.ts';
 
 /** Libraries that each Linux with glibc has. */
 const isCommonLibrary = (name: string): boolean =>

@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { WizardError } from '../../util/errors/errors.js';
-import type { TarEntry } from './tar.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { TarEntry } from './tar.ts';
 
 /** A package of the installation. */
 export interface Package {

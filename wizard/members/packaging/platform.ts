@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { basename } from 'node:path';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.ts';
 import {
   type DownloadOptions,
   downloadNode,
@@ -15,8 +15,8 @@ import {
   isVersion,
   readVerified,
   UnavailableError,
-} from './downloads.js';
-import { readElfArchitecture } from './elf.js';
+} from './downloads.ts';
+import { readElfArchitecture } from './elf.ts';
 import {
   defaultNodeVersion,
   describeUnpatchedNode,
@@ -25,8 +25,8 @@ import {
   minNodeVersion,
   satisfiesNode,
   wantedNodeVersion,
-} from './node-versions.js';
-import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.js';
+} from './node-versions.ts';
+import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.ts';
 import {
   externalPackageNames,
   isDevelopmentFile,
@@ -36,8 +36,8 @@ import {
   prefixEntryPaths,
   readManifest,
   resolveDependencies,
-} from './packages.js';
-import { readArchive, type TarEntry } from './tar.js';
+} from './packages.ts';
+import { readArchive, type TarEntry } from './tar.ts';
 
 /** Node.js's names of the processors that releases can be built for, by those of `uname -m`. */
 export const cpuNames: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64' };

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
-import type { LibraryRequirements } from './elf.js';
-import type { TarEntry } from './tar.js';
+import type { LibraryRequirements } from './elf.ts';
+import type { TarEntry } from './tar.ts';
 
 /** Which build of an engine a host has, or gets. */
 export interface ReleaseName {

@@ -1,7 +1,7 @@
 // Decides how much of the release on the hosts stays. Pure.
 
-import { isOlderVersion, isSupportedNode } from './node-versions.js';
-import type { DeployedRelease, ReleaseRequest } from './release.js';
+import { isOlderVersion, isSupportedNode } from './node-versions.ts';
+import type { DeployedRelease, ReleaseRequest } from './release.ts';
 
 /** Identifies a build of Quorate, whichever Node.js it is packaged with. */
 export interface Code {

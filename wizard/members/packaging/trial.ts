@@ -8,10 +8,10 @@ import { machine, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { EtcdClient } from '#cluster';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { mainPath, type Platform, releaseFiles } from './contents.js';
-import { readEntryContent, type TarEntry } from './tar.js';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { mainPath, type Platform, releaseFiles } from './contents.ts';
+import { readEntryContent, type TarEntry } from './tar.ts';
 
 const timeoutMs = 60_000;
 const anyPort = 'http://127.0.0.1:0';

@@ -1,11 +1,11 @@
 // What commands other than `deploy` and `up` do to members: a rollout that is limited to their own scope.
 
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import type { ReleaseOptions } from '../packaging/release.js';
-import type { ChangeScope } from '../runtime/driver.js';
-import type { Workspace } from '../workspace.js';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { ReleaseOptions } from '../packaging/release.ts';
+import type { ChangeScope } from '../runtime/driver.ts';
+import type { Workspace } from '../workspace.ts';
 import {
   blockedSteps,
   incompleteRolloutError,
@@ -13,7 +13,7 @@ import {
   retryHint,
   rollOut,
   startsMember,
-} from './rollout.js';
+} from './rollout.ts';
 
 /** A delivery that lacks nothing but the hosts that could not be used. */
 export class UnreachedHostsError extends WizardError {

@@ -1,9 +1,9 @@
 // The steps of a rollout as text.
 
-import { pluralize } from '../../util/format.js';
-import { formatRelease } from '../packaging/release.js';
-import type { MinorChange, RolloutStep } from '../runtime/driver.js';
-import type { DeferredStep, Rollout } from './model.js';
+import { pluralize } from '../../util/format.ts';
+import { formatRelease } from '../packaging/release.ts';
+import type { MinorChange, RolloutStep } from '../runtime/driver.ts';
+import type { DeferredStep, Rollout } from './model.ts';
 
 export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
   'stage-release': ['upload and test release', 'uploading the release to'],

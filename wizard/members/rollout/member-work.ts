@@ -1,7 +1,7 @@
 // Decides the steps that one member needs in a rollout. `planRollout` orders those of all members. Pure.
 
-import type { ChangeScope, FileChange, HostState, RolloutAction, RolloutStep } from '../runtime/driver.js';
-import type { DeferredStep, DesiredMember, DesiredState, ObservedMember } from './model.js';
+import type { ChangeScope, FileChange, HostState, RolloutAction, RolloutStep } from '../runtime/driver.ts';
+import type { DeferredStep, DesiredMember, DesiredState, ObservedMember } from './model.ts';
 
 /** A member that may be changed, and whose host has responded. */
 export type Candidate = DesiredMember & ObservedMember & { readonly host: HostState };

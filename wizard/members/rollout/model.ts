@@ -1,7 +1,7 @@
 // What the planner of a rollout is given, and what it returns.
 
-import type { ReleaseName } from '../packaging/release.js';
-import type { ChangeScope, HostState, RolloutStep } from '../runtime/driver.js';
+import type { ReleaseName } from '../packaging/release.ts';
+import type { ChangeScope, HostState, RolloutStep } from '../runtime/driver.ts';
 
 export interface DesiredMember {
   readonly name: string;

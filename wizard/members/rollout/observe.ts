@@ -2,9 +2,9 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberInfo } from '#cluster';
-import { type Member, quorumSize } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { hasPeerUrlOf, matchMembers } from '../client/member-match.js';
+import { type Member, quorumSize } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { hasPeerUrlOf, matchMembers } from '../client/member-match.ts';
 import {
   clusterListOf,
   type EndpointStatus,
@@ -12,11 +12,11 @@ import {
   type RespondingMember,
   serves,
   surveyMembers,
-} from '../client/survey.js';
-import { surveyListedMember } from '../client/unplanned-members.js';
-import type { MemberFacts } from '../runtime/driver.js';
-import type { Workspace } from '../workspace.js';
-import type { ObservedMember, ObservedState } from './model.js';
+} from '../client/survey.ts';
+import { surveyListedMember } from '../client/unplanned-members.ts';
+import type { MemberFacts } from '../runtime/driver.ts';
+import type { Workspace } from '../workspace.ts';
+import type { ObservedMember, ObservedState } from './model.ts';
 
 export interface Observation {
   readonly members: ObservedState;

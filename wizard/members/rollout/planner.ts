@@ -1,9 +1,9 @@
 // Decides the steps of a rollout from what is desired and what was observed. Pure.
 
-import type { ChangeScope, MemberFacts, RolloutStep } from '../runtime/driver.js';
-import { type Candidate, defer, planMemberWork, releaseSteps, stepOf, upload, type Work } from './member-work.js';
-import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.js';
-import { Quorum } from './quorum.js';
+import type { ChangeScope, MemberFacts, RolloutStep } from '../runtime/driver.ts';
+import { type Candidate, defer, planMemberWork, releaseSteps, stepOf, upload, type Work } from './member-work.ts';
+import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.ts';
+import { Quorum } from './quorum.ts';
 
 /** The order of phases within the `early` steps of the members' work, and within a `turn`. */
 const kindOrder: readonly RolloutStep['kind'][] = [

@@ -1,8 +1,8 @@
 // Decides which members can stop or restart without costing the cluster its quorum. Pure.
 
-import { quorumSize } from '../../plan/plan.js';
-import { votersForRestart } from '../runtime/restart-quorum.js';
-import type { ObservedState } from './model.js';
+import { quorumSize } from '../../plan/plan.ts';
+import { votersForRestart } from '../runtime/restart-quorum.ts';
+import type { ObservedState } from './model.ts';
 
 /** Tracks which members will be serving as the steps are applied. */
 export class Quorum {

@@ -1,9 +1,9 @@
 // The error of a rollout in which members failed to start, and were rolled back.
 
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { MemberFacts } from '../runtime/driver.js';
-import { findPlanField, formatPlannedSetting } from '../runtime/setting-texts.js';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { MemberFacts } from '../runtime/driver.ts';
+import { findPlanField, formatPlannedSetting } from '../runtime/setting-texts.ts';
 
 export interface Rollback {
   /** The names of the members that were rolled back. */

@@ -1,22 +1,22 @@
 // inspect -> observe -> preflight -> plan -> confirm -> execute
 
-import { hasAdminFiles } from '../../dir/admin-files.js';
-import { withLock } from '../../dir/lock.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { beginWork } from '../../util/errors/work.js';
-import type { VersionComparison } from '../engine/version-comparison.js';
-import type { ChangeScope, MemberFacts, MinorChange, RolloutDriver, RolloutRequest } from '../runtime/driver.js';
-import { withSshPool } from '../runtime/ssh/ssh-pool.js';
-import type { Workspace } from '../workspace.js';
-import { deferredLines } from './describe.js';
-import { RolloutExecutor } from './executor.js';
-import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.js';
-import { observeUntilStable, offlineObservation } from './observe.js';
-import { planRollout } from './planner.js';
-import { withPreparations } from './preparation.js';
-import { hasQuorum } from './quorum.js';
-import { mayHaveUnseenQuorum } from './unseen-quorum.js';
-import { cancellationPhases, compareRolloutVersions } from './versions.js';
+import { hasAdminFiles } from '../../dir/admin-files.ts';
+import { withLock } from '../../dir/lock.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import type { VersionComparison } from '../engine/version-comparison.ts';
+import type { ChangeScope, MemberFacts, MinorChange, RolloutDriver, RolloutRequest } from '../runtime/driver.ts';
+import { withSshPool } from '../runtime/ssh/ssh-pool.ts';
+import type { Workspace } from '../workspace.ts';
+import { deferredLines } from './describe.ts';
+import { RolloutExecutor } from './executor.ts';
+import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.ts';
+import { observeUntilStable, offlineObservation } from './observe.ts';
+import { planRollout } from './planner.ts';
+import { withPreparations } from './preparation.ts';
+import { hasQuorum } from './quorum.ts';
+import { mayHaveUnseenQuorum } from './unseen-quorum.ts';
+import { cancellationPhases, compareRolloutVersions } from './versions.ts';
 
 export interface PlannedRollout extends Rollout {
   readonly facts: readonly MemberFacts[];

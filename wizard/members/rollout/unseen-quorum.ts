@@ -2,14 +2,14 @@
 // to respond to this machine, or a firewall may hide them.
 
 import { type ClusterError, connectionFailuresOf } from '#cluster';
-import { type Member, quorumSize } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { acceptsConnections } from '../client/health.js';
-import { serves, slowMemberTimeoutMs, surveyMember } from '../client/survey.js';
-import type { HostState } from '../runtime/driver.js';
-import { votersForRestart } from '../runtime/restart-quorum.js';
-import type { Workspace } from '../workspace.js';
-import type { ObservedState } from './model.js';
+import { type Member, quorumSize } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { acceptsConnections } from '../client/health.ts';
+import { serves, slowMemberTimeoutMs, surveyMember } from '../client/survey.ts';
+import type { HostState } from '../runtime/driver.ts';
+import { votersForRestart } from '../runtime/restart-quorum.ts';
+import type { Workspace } from '../workspace.ts';
+import type { ObservedState } from './model.ts';
 
 /** Whether a status request that failed in this way leaves open that the member serves other clients. */
 function isInconclusive({ engine }: Workspace, error: ClusterError): boolean {

@@ -1,10 +1,10 @@
 // Finds the restarts that a rollout needs for etcd's versions, beyond those for a new release.
 
-import type { RespondingMember } from '../client/survey.js';
-import { compareVersions, type VersionComparison } from '../engine/version-comparison.js';
-import type { MemberFacts, RolloutRequest, RolloutStep } from '../runtime/driver.js';
-import { gatherVersions } from '../runtime/member-versions.js';
-import type { Workspace } from '../workspace.js';
+import type { RespondingMember } from '../client/survey.ts';
+import { compareVersions, type VersionComparison } from '../engine/version-comparison.ts';
+import type { MemberFacts, RolloutRequest, RolloutStep } from '../runtime/driver.ts';
+import { gatherVersions } from '../runtime/member-versions.ts';
+import type { Workspace } from '../workspace.ts';
 
 /** Compares the versions that the members have after the rollout's uploads. Undefined if it may change no version. */
 export async function compareRolloutVersions(

@@ -1,6 +1,6 @@
 // What a driver can find out about the data of a member that is not serving.
 
-import { formatMegabytes } from '../../util/format.js';
+import { formatMegabytes } from '../../util/format.ts';
 
 export interface DataFacts {
   /**

@@ -1,11 +1,11 @@
 // The interface between a rollout and the place where members run.
 
 import type { LogPatch } from '#cluster/snapshots';
-import type { Member } from '../../plan/plan.js';
-import type { WizardError } from '../../util/errors/errors.js';
-import type { Preparation } from '../engine/etcd-upgrades.js';
-import type { ReleaseName, ReleaseOptions } from '../packaging/release.js';
-import type { DataFacts } from './data-facts.js';
+import type { Member } from '../../plan/plan.ts';
+import type { WizardError } from '../../util/errors/errors.ts';
+import type { Preparation } from '../engine/etcd-upgrades.ts';
+import type { ReleaseName, ReleaseOptions } from '../packaging/release.ts';
+import type { DataFacts } from './data-facts.ts';
 
 export const changeScopes = ['certificates', 'group-roles', 'settings', 'version', 'membership', 'data'] as const;
 

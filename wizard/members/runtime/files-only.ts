@@ -2,17 +2,17 @@
 
 import { publicMode } from '#pki';
 import { installGuide } from '#templates';
-import { installGuideFile } from '../../dir/layout.js';
-import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { command } from '../../util/errors/hints.js';
-import { engineFor } from '../engine/engines.js';
-import type { HostLayout } from './host-layout.js';
-import { hostUpkeepSettings } from './host-upkeep.js';
-import { installerHint } from './installer-hints.js';
-import type { MemberDriver, Runtime, RuntimeTexts } from './runtime.js';
-import type { RuntimeFile } from './runtime-file.js';
-import { unmanagedRuntime } from './unmanaged.js';
+import { installGuideFile } from '../../dir/layout.ts';
+import { hasHostUpkeep, type Plan } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { command } from '../../util/errors/hints.ts';
+import { engineFor } from '../engine/engines.ts';
+import type { HostLayout } from './host-layout.ts';
+import { hostUpkeepSettings } from './host-upkeep.ts';
+import { installerHint } from './installer-hints.ts';
+import type { MemberDriver, Runtime, RuntimeTexts } from './runtime.ts';
+import type { RuntimeFile } from './runtime-file.ts';
+import { unmanagedRuntime } from './unmanaged.ts';
 
 function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
   const { cluster, members, portal, upkeep } = plan;

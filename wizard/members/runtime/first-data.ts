@@ -8,15 +8,15 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type AccessDeclaration, formatHexId } from '#cluster';
 import { privateMode, replaceFile } from '#pki';
-import { isRunRecorded } from '../../dir/has-run.js';
-import { installerNoticeFile, kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
-import { hashPassword, readPassword } from '../../dir/passwords.js';
-import { type Member, type Plan, peerUrl, usersOf } from '../../plan/plan.js';
-import { activeRoles } from '../../plan/until.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { declareAccess } from '../client/declared-access.js';
-import { type Archive, toArchive } from '../packaging/release.js';
-import { privateEntries, streamCompressedTar } from '../packaging/tar.js';
+import { isRunRecorded } from '../../dir/has-run.ts';
+import { installerNoticeFile, kitFiles, memberFiles, memberFolder } from '../../dir/layout.ts';
+import { hashPassword, readPassword } from '../../dir/passwords.ts';
+import { type Member, type Plan, peerUrl, usersOf } from '../../plan/plan.ts';
+import { activeRoles } from '../../plan/until.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { declareAccess } from '../client/declared-access.ts';
+import { type Archive, toArchive } from '../packaging/release.ts';
+import { privateEntries, streamCompressedTar } from '../packaging/tar.ts';
 
 interface Site {
   readonly plan: Plan;

@@ -1,7 +1,7 @@
 // Commands that several messages suggest.
 
-import { isFilesOnly, type Member, type Plan } from '../../plan/plan.js';
-import { command, type NextStep } from '../../util/errors/hints.js';
+import { isFilesOnly, type Member, type Plan } from '../../plan/plan.ts';
+import { command, type NextStep } from '../../util/errors/hints.ts';
 
 export const pullHint = (): string => `${command('pull --identity KEY')} fetches the newest copy`;
 

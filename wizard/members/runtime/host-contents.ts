@@ -2,13 +2,13 @@
 
 import { basename } from 'node:path';
 import { type InstalledFile, type InstallSteps, markdownCode, quoteShellIfNeeded } from '#templates';
-import { memberFiles, portalFiles, upkeepFiles } from '../../dir/layout.js';
-import { hasHostUpkeep, type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.js';
-import { customAccount, serviceAccount } from '../../plan/service-account.js';
-import { imageName, version } from '../../version.js';
-import { engineFor } from '../engine/engines.js';
-import { defaultEtcdVersion } from '../engine/etcd-versions.js';
-import { type HostLayout, hostCrlPath, startChecksFile, unitFolder } from './host-layout.js';
+import { memberFiles, portalFiles, upkeepFiles } from '../../dir/layout.ts';
+import { hasHostUpkeep, type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.ts';
+import { customAccount, serviceAccount } from '../../plan/service-account.ts';
+import { imageName, version } from '../../version.ts';
+import { engineFor } from '../engine/engines.ts';
+import { defaultEtcdVersion } from '../engine/etcd-versions.ts';
+import { type HostLayout, hostCrlPath, startChecksFile, unitFolder } from './host-layout.ts';
 
 const row = (purpose: string, ...paths: readonly string[]): InstalledFile => ({ paths, purpose });
 

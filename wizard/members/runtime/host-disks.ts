@@ -1,6 +1,6 @@
-import type { Member } from '../../plan/plan.js';
-import type { WizardError } from '../../util/errors/errors.js';
-import { formatMegabytes } from '../../util/format.js';
+import type { Member } from '../../plan/plan.ts';
+import type { WizardError } from '../../util/errors/errors.ts';
+import { formatMegabytes } from '../../util/format.ts';
 
 export interface HostBackup {
   readonly name: string;

@@ -1,10 +1,10 @@
 import type { HostRunMode, InstallSteps, ServiceAccount, Variables } from '#templates';
-import { crlFileName } from '../../dir/layout.js';
-import { splitUrls } from '../../plan/listeners.js';
-import { type Member, type Plan, serviceName } from '../../plan/plan.js';
-import type { NextStep } from '../../util/errors/hints.js';
-import type { Release, ReleaseRequest } from '../packaging/release.js';
-import type { RuntimeFile } from './runtime-file.js';
+import { crlFileName } from '../../dir/layout.ts';
+import { splitUrls } from '../../plan/listeners.ts';
+import { type Member, type Plan, serviceName } from '../../plan/plan.ts';
+import type { NextStep } from '../../util/errors/hints.ts';
+import type { Release, ReleaseRequest } from '../packaging/release.ts';
+import type { RuntimeFile } from './runtime-file.ts';
 
 /** The lowest unprivileged port. Lower ports need CAP_NET_BIND_SERVICE: see ip(7), ip_unprivileged_port_start. */
 export const unprivilegedPortMin = 1024;

@@ -1,8 +1,8 @@
 // upkeep.json on a member's host: the configuration of its upkeep timer.
 
 import * as z from 'zod';
-import { backupRecipients, backupSettings, type Plan } from '../../plan/plan.js';
-import { commonLayout } from './host-layout.js';
+import { backupRecipients, backupSettings, type Plan } from '../../plan/plan.ts';
+import { commonLayout } from './host-layout.ts';
 
 /** The folder from which Prometheus' node exporter reads metrics files. */
 export const exporterFolder = '/var/lib/prometheus/node-exporter';

@@ -1,10 +1,10 @@
 // How messages refer to the installers of `quorate deploy --script`.
 
 import { join } from 'node:path';
-import { membersFolder } from '../../dir/layout.js';
-import type { Member } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { type InstallerRelease, releaseWords } from '../packaging/release.js';
+import { membersFolder } from '../../dir/layout.ts';
+import type { Member } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type InstallerRelease, releaseWords } from '../packaging/release.ts';
 
 /** Says how to write and run the installers. It names no member, so that identical hints are printed only once. */
 export const installerHint = (dir: string): string =>

@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
 import { publicMode } from '#pki';
 import { environmentFile, type Variables } from '#templates';
-import { crlFileName, memberFiles, memberFolder } from '../../dir/layout.js';
-import { httpsUrl } from '../../plan/address.js';
-import { compactsByDefault, defaultRetention, retentionVariable } from '../../plan/compaction.js';
-import { mergeListeners, ownListeners } from '../../plan/listeners.js';
+import { crlFileName, memberFiles, memberFolder } from '../../dir/layout.ts';
+import { httpsUrl } from '../../plan/address.ts';
+import { compactsByDefault, defaultRetention, retentionVariable } from '../../plan/compaction.ts';
+import { mergeListeners, ownListeners } from '../../plan/listeners.ts';
 import {
   clientUrl,
   effectiveSettings,
@@ -14,9 +14,9 @@ import {
   peerListenAddress,
   peerUrl,
   plannedEtcdVersion,
-} from '../../plan/plan.js';
-import { engineFor } from '../engine/engines.js';
-import type { RuntimeFile } from './runtime-file.js';
+} from '../../plan/plan.ts';
+import { engineFor } from '../engine/engines.ts';
+import type { RuntimeFile } from './runtime-file.ts';
 
 /** The paths of a member's folders, as the member itself sees them. */
 interface Placement {

@@ -1,10 +1,10 @@
 // Gathers the facts for `compareVersions`.
 
-import type { Session } from '../../dir/session.js';
-import { effectiveSettings, type Plan } from '../../plan/plan.js';
-import { readRunningVersions } from '../client/etcd-versions.js';
-import type { RespondingMember } from '../client/survey.js';
-import type { MemberVersionFacts } from '../engine/version-comparison.js';
+import type { Session } from '../../dir/session.ts';
+import { effectiveSettings, type Plan } from '../../plan/plan.ts';
+import { readRunningVersions } from '../client/etcd-versions.ts';
+import type { RespondingMember } from '../client/survey.ts';
+import type { MemberVersionFacts } from '../engine/version-comparison.ts';
 
 /** What a member's machine shows without asking the member. */
 export type InstalledVersions = ReadonlyMap<string, Pick<MemberVersionFacts, 'installed' | 'stored' | 'isPlanned'>>;

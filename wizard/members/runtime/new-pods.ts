@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { isAdopted } from '../../dir/adoption.js';
-import { membersFolder } from '../../dir/layout.js';
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import type { Session } from '../../dir/session.js';
-import type { Plan } from '../../plan/plan.js';
-import { defaultEtcdVersion, unrecordedImageVersion } from '../engine/etcd-versions.js';
-import { refuseFlawedEtcd } from '../engine/flawed-etcd.js';
+import { isAdopted } from '../../dir/adoption.ts';
+import { membersFolder } from '../../dir/layout.ts';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import type { Session } from '../../dir/session.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { defaultEtcdVersion, unrecordedImageVersion } from '../engine/etcd-versions.ts';
+import { refuseFlawedEtcd } from '../engine/flawed-etcd.ts';
 
 /** Quorate may never see the pods start, so a cluster is new until its files have been written. */
 async function isNewCluster(plan: Plan, dir: string): Promise<boolean> {

@@ -3,11 +3,11 @@
 
 import { join } from 'node:path';
 import { listSubfolders, peerName, peerNameIn, readCertificates } from '#pki';
-import { memberFiles, memberFolder, membersFolder } from '../../dir/layout.js';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { engineFor } from '../engine/engines.js';
+import { memberFiles, memberFolder, membersFolder } from '../../dir/layout.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { engineFor } from '../engine/engines.ts';
 
 /** Returns the names in a member's peer certificate, in lowercase. Empty if the certificate can't be read. */
 async function readPeerCertificateNames(dir: string, member: string): Promise<readonly string[]> {

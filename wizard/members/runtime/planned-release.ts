@@ -1,11 +1,11 @@
 // The release that the plan chooses for the members.
 
-import type { Session } from '../../dir/session.js';
-import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.js';
-import { usageError } from '../../util/errors/usage.js';
-import { engineFor } from '../engine/engines.js';
-import { etcdImage } from '../engine/etcd-versions.js';
-import type { Release, ReleaseRequest } from '../packaging/release.js';
+import type { Session } from '../../dir/session.ts';
+import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { engineFor } from '../engine/engines.ts';
+import { etcdImage } from '../engine/etcd-versions.ts';
+import type { Release, ReleaseRequest } from '../packaging/release.ts';
 
 /**
  * Returns the container image that the members' pods run.

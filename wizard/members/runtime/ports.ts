@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { planFile } from '../../dir/layout.js';
-import { dirOfProcess } from '../../dir/pid-files.js';
-import { isIpAddress } from '../../plan/address.js';
-import { hasPeerNetwork, localPorts, type Member, type Plan, peerHostOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { commandOn } from '../../util/errors/hints.js';
-import type { MemberFault } from './runtime.js';
+import { planFile } from '../../dir/layout.ts';
+import { dirOfProcess } from '../../dir/pid-files.ts';
+import { isIpAddress } from '../../plan/address.ts';
+import { hasPeerNetwork, localPorts, type Member, type Plan, peerHostOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { commandOn } from '../../util/errors/hints.ts';
+import type { MemberFault } from './runtime.ts';
 
 // Whether ports of this machine are free for its members. Checked before anything is written.
 

@@ -2,9 +2,9 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Owner } from '../../dir/ownership.js';
-import { mayBeAlive, type ProcessIdentity } from '../../dir/process-identity.js';
-import { WizardError } from '../../util/errors/errors.js';
+import type { Owner } from '../../dir/ownership.ts';
+import { mayBeAlive, type ProcessIdentity } from '../../dir/process-identity.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** The command that starts a member. Its settings are in the environment, which holds no secrets. */
 export interface LaunchCommand {

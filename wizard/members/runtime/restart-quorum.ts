@@ -1,6 +1,6 @@
 // The rules for when a member may be restarted without losing quorum. Rollouts and installers both follow them.
 
-import { type Member, quorumSize } from '../../plan/plan.js';
+import { type Member, quorumSize } from '../../plan/plan.ts';
 
 /**
  * Returns how many other voters must be serving before one is restarted. It is 0 for a cluster of one or two voters,

@@ -1,14 +1,14 @@
 import type { Variables } from '#templates';
-import type { DirCopyHeader } from '../../dir/dir-copy.js';
-import type { Session } from '../../dir/session.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import type { NextStep } from '../../util/errors/hints.js';
-import type { ReleaseOptions } from '../packaging/release.js';
-import type { RolloutDriver, RolloutRequest } from './driver.js';
-import type { HostDisks } from './host-disks.js';
-import type { HostLayout } from './host-layout.js';
-import type { InstalledVersions } from './member-versions.js';
-import type { RuntimeFile } from './runtime-file.js';
+import type { DirCopyHeader } from '../../dir/dir-copy.ts';
+import type { Session } from '../../dir/session.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import type { NextStep } from '../../util/errors/hints.ts';
+import type { ReleaseOptions } from '../packaging/release.ts';
+import type { RolloutDriver, RolloutRequest } from './driver.ts';
+import type { HostDisks } from './host-disks.ts';
+import type { HostLayout } from './host-layout.ts';
+import type { InstalledVersions } from './member-versions.ts';
+import type { RuntimeFile } from './runtime-file.ts';
 
 /** Why a member is unavailable. */
 export interface MemberFault {

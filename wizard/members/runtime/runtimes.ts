@@ -1,11 +1,11 @@
-import { isFilesOnly, type Plan, type RunMode } from '../../plan/plan.js';
-import { externalRuntime } from './external/runtime.js';
-import { filesOnlyRuntime } from './files-only.js';
-import { localRuntime } from './local/runtime.js';
-import type { Runtime } from './runtime.js';
-import { statefulSetRuntime } from './statefulset/runtime.js';
-import { staticPodRuntime } from './static-pod.js';
-import { systemdRuntime } from './systemd.js';
+import { isFilesOnly, type Plan, type RunMode } from '../../plan/plan.ts';
+import { externalRuntime } from './external/runtime.ts';
+import { filesOnlyRuntime } from './files-only.ts';
+import { localRuntime } from './local/runtime.ts';
+import type { Runtime } from './runtime.ts';
+import { statefulSetRuntime } from './statefulset/runtime.ts';
+import { staticPodRuntime } from './static-pod.ts';
+import { systemdRuntime } from './systemd.ts';
 
 const runtimes: Readonly<Record<RunMode, (plan: Plan) => Runtime>> = {
   local: localRuntime,
@@ -26,4 +26,4 @@ export function runtimeFor(plan: Plan): Runtime {
 export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
   (await runtimeFor(plan).driver.stoppedMembers(dir)).length === plan.members.length;
 
-export { allowTunnels } from './hosts/allow-tunnels.js';
+export { allowTunnels } from './hosts/allow-tunnels.ts';

@@ -1,9 +1,9 @@
 // Compares two versions of the files that a member starts with, setting by setting. Pure.
 
-import { readYaml } from '../../plan/yaml-text.js';
-import { escapeInvisible } from '../../util/format.js';
-import { parseEnvironmentFile, unitLines } from '../../util/systemd-syntax.js';
-import type { SettingChange } from './driver.js';
+import { readYaml } from '../../plan/yaml-text.ts';
+import { escapeInvisible } from '../../util/format.ts';
+import { parseEnvironmentFile, unitLines } from '../../util/systemd-syntax.ts';
+import type { SettingChange } from './driver.ts';
 
 type Setting = Pick<SettingChange, 'place' | 'name'> & { readonly value: string };
 

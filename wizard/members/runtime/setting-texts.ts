@@ -1,7 +1,7 @@
 // Names a setting that differs on a host, as messages show it. Pure.
 
-import type { Member, Plan } from '../../plan/plan.js';
-import type { SettingChange } from './driver.js';
+import type { Member, Plan } from '../../plan/plan.ts';
+import type { SettingChange } from './driver.ts';
 
 /** Formats a setting with its planned value: `log-level debug`, `MemoryMax=4G` or `MemoryMax (removed)`. */
 export function formatPlannedSetting({ place, name, planned }: SettingChange): string {

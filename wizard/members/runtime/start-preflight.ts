@@ -1,13 +1,13 @@
 // The checks that precede every stop, replacement or addition of a member, on this machine and on hosts: its program
 // runs, that version fits the cluster's data, and its disk is mounted. The drivers only gather the facts.
 
-import type { Session } from '../../dir/session.js';
-import { effectiveSettings, type Member, type Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import { type RunningVersions, readRunningVersions, servesV2Api } from '../client/etcd-versions.js';
+import type { Session } from '../../dir/session.ts';
+import { effectiveSettings, type Member, type Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type RunningVersions, readRunningVersions, servesV2Api } from '../client/etcd-versions.ts';
 import {
   checkStoredData,
   checkUpgrade,
@@ -17,8 +17,8 @@ import {
   preparationsFor,
   upgradeCautions,
   type VersionChange,
-} from '../engine/etcd-upgrades.js';
-import type { MinorChange, PreparedChanges } from './driver.js';
+} from '../engine/etcd-upgrades.ts';
+import type { MinorChange, PreparedChanges } from './driver.ts';
 
 /** The program that a member starts with next. */
 export interface Program {

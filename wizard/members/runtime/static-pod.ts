@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import { privateMode } from '#pki';
 import { staticPod } from '#templates';
-import { memberTree } from '../../dir/layout.js';
-import { effectiveSettings, type Member, metricsPort, type Plan } from '../../plan/plan.js';
-import { logFilesOf } from '../../plan/settings-checks.js';
-import { usageError } from '../../util/errors/usage.js';
-import { engineFor } from '../engine/engines.js';
-import { podRestartStep } from './hints.js';
-import { staticPodSteps } from './host-contents.js';
-import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.js';
-import { hostRuntime } from './hosts/runtime.js';
-import { memberSettings } from './member-settings.js';
-import { checkNewPods } from './new-pods.js';
-import { podImage } from './planned-release.js';
-import type { Runtime } from './runtime.js';
-import type { RuntimeFile } from './runtime-file.js';
+import { memberTree } from '../../dir/layout.ts';
+import { effectiveSettings, type Member, metricsPort, type Plan } from '../../plan/plan.ts';
+import { logFilesOf } from '../../plan/settings-checks.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { engineFor } from '../engine/engines.ts';
+import { podRestartStep } from './hints.ts';
+import { staticPodSteps } from './host-contents.ts';
+import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.ts';
+import { hostRuntime } from './hosts/runtime.ts';
+import { memberSettings } from './member-settings.ts';
+import { checkNewPods } from './new-pods.ts';
+import { podImage } from './planned-release.ts';
+import type { Runtime } from './runtime.ts';
+import type { RuntimeFile } from './runtime-file.ts';
 
 const manifestFolder = '/etc/kubernetes/manifests';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { privateMode, publicMode } from '#pki';
 import { accessJobUnits, certificateUnits, directiveValues, hostScript, hostUpkeepUnits, memberUnit } from '#templates';
-import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../../dir/layout.js';
+import { memberFiles, memberFolder, memberTree, upkeepFiles } from '../../dir/layout.ts';
 import {
   effectiveDirectives,
   effectiveSettings,
@@ -9,20 +9,20 @@ import {
   type Member,
   type Plan,
   plannedEtcdPath,
-} from '../../plan/plan.js';
-import { customAccount, serviceAccount } from '../../plan/service-account.js';
-import { logFilesOf } from '../../plan/settings-checks.js';
-import { timeoutSeconds } from '../../plan/unit-values.js';
-import { engineFor, enginesByName } from '../engine/engines.js';
-import { systemdSteps } from './host-contents.js';
-import { commonLayout, type HostLayout, listensOnLowPort, startChecksFile, unitFolder } from './host-layout.js';
-import { accessJob, deployLockPath, exporterFolder, hostUpkeepSettings, jobVariable } from './host-upkeep.js';
-import { minSystemdVersion } from './hosts/run-requirements.js';
-import { hostRuntime } from './hosts/runtime.js';
-import { memberSettings, settingsFile } from './member-settings.js';
-import { hostRelease } from './planned-release.js';
-import type { Runtime } from './runtime.js';
-import type { RuntimeFile } from './runtime-file.js';
+} from '../../plan/plan.ts';
+import { customAccount, serviceAccount } from '../../plan/service-account.ts';
+import { logFilesOf } from '../../plan/settings-checks.ts';
+import { timeoutSeconds } from '../../plan/unit-values.ts';
+import { engineFor, enginesByName } from '../engine/engines.ts';
+import { systemdSteps } from './host-contents.ts';
+import { commonLayout, type HostLayout, listensOnLowPort, startChecksFile, unitFolder } from './host-layout.ts';
+import { accessJob, deployLockPath, exporterFolder, hostUpkeepSettings, jobVariable } from './host-upkeep.ts';
+import { minSystemdVersion } from './hosts/run-requirements.ts';
+import { hostRuntime } from './hosts/runtime.ts';
+import { memberSettings, settingsFile } from './member-settings.ts';
+import { hostRelease } from './planned-release.ts';
+import type { Runtime } from './runtime.ts';
+import type { RuntimeFile } from './runtime-file.ts';
 
 const minStartSeconds = 60;
 const maxStartSeconds = 24 * 3600;

@@ -1,9 +1,9 @@
 import assert from 'node:assert';
 import { hostname } from 'node:os';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
-import type { MemberDriver, MemberLayout } from './runtime.js';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import type { MemberDriver, MemberLayout } from './runtime.ts';
 
 /**
  * The runtime code shared by all run modes in which another tool starts the members.

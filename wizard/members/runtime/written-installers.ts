@@ -3,13 +3,13 @@
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import * as z from 'zod';
 import { pathExists } from '#pki';
-import { StateSection } from '../../dir/state.js';
-import { formatNames } from '../../util/format.js';
-import { relativeToCwd } from '../../util/paths.js';
-import { isVersion } from '../packaging/downloads.js';
-import type { InstallerRelease } from '../packaging/release.js';
-import { type FileContents, readMemberTree, sha256 } from './hosts/tree.js';
-import { writeInstallersWords } from './installer-hints.js';
+import { StateSection } from '../../dir/state.ts';
+import { formatNames } from '../../util/format.ts';
+import { relativeToCwd } from '../../util/paths.ts';
+import { isVersion } from '../packaging/downloads.ts';
+import type { InstallerRelease } from '../packaging/release.ts';
+import { type FileContents, readMemberTree, sha256 } from './hosts/tree.ts';
+import { writeInstallersWords } from './installer-hints.ts';
 
 const optionalText = z.string().optional();
 

@@ -5,8 +5,8 @@ import { parse } from 'yaml';
 import * as z from 'zod';
 import { listFolder, pathExists, readText, readTextIfPresent } from '#pki';
 import { unescapePodValue } from '#templates';
-import { memberFiles, memberFolder, memberTree } from '../../dir/layout.js';
-import { parseEnvironmentFile } from '../../util/systemd-syntax.js';
+import { memberFiles, memberFolder, memberTree } from '../../dir/layout.ts';
+import { parseEnvironmentFile } from '../../util/systemd-syntax.ts';
 
 export interface WrittenMember {
   readonly variables: ReadonlyMap<string, string>;

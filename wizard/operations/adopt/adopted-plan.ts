@@ -3,10 +3,10 @@
 import { X509Certificate } from 'node:crypto';
 import type { MemberInfo } from '#cluster';
 import { type Certificate, keyTypeOf } from '#pki';
-import { toAccessDeclaration } from '../../access/export.js';
-import type { UsersAndRoles } from '../../access/users-and-roles.js';
-import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.js';
-import { validateKeyRange } from '../../plan/permissions.js';
+import { toAccessDeclaration } from '../../access/export.ts';
+import type { UsersAndRoles } from '../../access/users-and-roles.ts';
+import { hostOfUrl, httpsPortOf, isLoopback, isUnspecified } from '../../plan/address.ts';
+import { validateKeyRange } from '../../plan/permissions.ts';
 import {
   type EngineName,
   hasPeerNetwork,
@@ -16,11 +16,11 @@ import {
   type Role,
   rootUserAndRole,
   type User,
-} from '../../plan/plan.js';
-import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.js';
-import { defaultPki, planVersion } from '../../plan/values.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { quoteValue } from '../../util/format.js';
+} from '../../plan/plan.ts';
+import { hostRule, roleNameRule, userNameRule } from '../../plan/rules.ts';
+import { defaultPki, planVersion } from '../../plan/values.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { quoteValue } from '../../util/format.ts';
 
 /** A member as the running cluster reports it. */
 export interface RunningMember extends Omit<MemberInfo, 'id' | 'learner'> {

@@ -1,12 +1,12 @@
 // Finds out how an adopted cluster authenticates clients, and which later commands that limits.
 
 import { type EtcdClient, hasCode } from '#cluster';
-import { isDenial, membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.js';
-import { rootSignInProbe } from '../../access/probes/root-sign-in.js';
-import { isRefuted } from '../../access/probes/verification.js';
-import { adoptedLogin } from '../../dir/admin-login.js';
-import type { Workspace } from '../../members/workspace.js';
-import { command } from '../../util/errors/hints.js';
+import { isDenial, membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.ts';
+import { rootSignInProbe } from '../../access/probes/root-sign-in.ts';
+import { isRefuted } from '../../access/probes/verification.ts';
+import { adoptedLogin } from '../../dir/admin-login.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { command } from '../../util/errors/hints.ts';
 
 /**
  * What a client certificate achieves. `ignored` means that etcd does not treat its common name as a user name. `user`

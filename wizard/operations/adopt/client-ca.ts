@@ -3,20 +3,20 @@
 
 import { KeyObject } from 'node:crypto';
 import { type Certificate, isSignedBy, parseCertificates } from '#pki';
-import { isAdmitted } from '../../access/probes/admission.js';
-import { membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.js';
-import { confirmRevocations, expectRejection } from '../../access/probes/revocations.js';
-import { confirmed, isRefuted, membersOf, refuted } from '../../access/probes/verification.js';
-import type { SuppliedCa } from '../../certificates/ca.js';
-import { requireAdoptedCa } from '../../dir/adopted-ca.js';
-import { withDirLedger } from '../../dir/authority.js';
-import { withLock } from '../../dir/lock.js';
-import { readAdminTls } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteValue } from '../../util/format.js';
-import { issueTemporaryClient } from './temporary-client.js';
+import { isAdmitted } from '../../access/probes/admission.ts';
+import { membersWithoutClientCertificates, probeMembers } from '../../access/probes/members.ts';
+import { confirmRevocations, expectRejection } from '../../access/probes/revocations.ts';
+import { confirmed, isRefuted, membersOf, refuted } from '../../access/probes/verification.ts';
+import type { SuppliedCa } from '../../certificates/ca.ts';
+import { requireAdoptedCa } from '../../dir/adopted-ca.ts';
+import { withDirLedger } from '../../dir/authority.ts';
+import { withLock } from '../../dir/lock.ts';
+import { readAdminTls } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteValue } from '../../util/format.ts';
+import { issueTemporaryClient } from './temporary-client.ts';
 
 export const clientCaHint = (): string =>
   `import the CA in the members' --trusted-ca-file (kubeadm: pki/etcd/ca.crt; k3s: tls/etcd/server-ca.crt): ${command('cert ca-import CA-CERTIFICATE CA-KEY')}`;

@@ -4,9 +4,9 @@ import { X509Certificate } from 'node:crypto';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { type ClientFiles, parseCertificate } from '#pki';
-import type { UsersAndRoles } from '../../access/users-and-roles.js';
-import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.js';
-import { usageError } from '../../util/errors/usage.js';
+import type { UsersAndRoles } from '../../access/users-and-roles.ts';
+import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.ts';
+import { usageError } from '../../util/errors/usage.ts';
 
 const maxFileBytes = 1 << 20;
 const maxFilesPerFolder = 10_000;

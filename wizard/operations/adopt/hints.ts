@@ -1,9 +1,9 @@
 // Hints about what to do next with an adopted cluster. Pure.
 
-import type { KnownClient } from '../../dir/adoption.js';
-import type { Plan } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import type { KnownClient } from '../../dir/adoption.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 
 const maxNames = 10;
 

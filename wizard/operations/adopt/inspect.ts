@@ -1,16 +1,16 @@
 import type { EtcdClient, MemberInfo } from '#cluster';
 import { parseServedChain } from '#pki';
-import { readAccess } from '../../access/live.js';
-import { parseEndpoints } from '../../certificates/verify/endpoints.js';
-import { endpointText } from '../../certificates/verify/live.js';
-import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.js';
-import { scrapeMetrics } from '../../doctor/metrics.js';
-import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from '../../members/client/handshake.js';
-import type { TlsCredentials } from '../../members/client/pages.js';
-import { hostOfUrl, httpsPortOf, httpsUrl, isLoopback, isUnspecified } from '../../plan/address.js';
-import type { EngineName } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { RunningCluster, RunningMember } from './adopted-plan.js';
+import { readAccess } from '../../access/live.ts';
+import { parseEndpoints } from '../../certificates/verify/endpoints.ts';
+import { endpointText } from '../../certificates/verify/live.ts';
+import { type DoctorFinding, doctorErrorFinding } from '../../doctor/finding.ts';
+import { scrapeMetrics } from '../../doctor/metrics.ts';
+import { type Endpoint, type HealthResponse, requestHealth, tlsHandshake } from '../../members/client/handshake.ts';
+import type { TlsCredentials } from '../../members/client/pages.ts';
+import { hostOfUrl, httpsPortOf, httpsUrl, isLoopback, isUnspecified } from '../../plan/address.ts';
+import type { EngineName } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { RunningCluster, RunningMember } from './adopted-plan.ts';
 
 // Inspects an existing cluster without changing it.
 

@@ -1,6 +1,6 @@
 // Decides which clients the administrator must name in `--lock-out` before auth is enabled. Pure.
 
-import { rootUserAndRole } from '../../plan/plan.js';
+import { rootUserAndRole } from '../../plan/plan.ts';
 
 /** Stands for a Kubernetes API server in `--lock-out`, because the name in its certificate may be unknown. */
 export const kubernetesClient = 'kubernetes';

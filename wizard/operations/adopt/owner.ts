@@ -2,8 +2,8 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { type Certificate, pathExists, readCertificates } from '#pki';
-import { kubeadmSchema } from '../../plan/kubernetes-schema.js';
-import type { RunningCluster } from './adopted-plan.js';
+import { kubeadmSchema } from '../../plan/kubernetes-schema.ts';
+import type { RunningCluster } from './adopted-plan.ts';
 
 /**
  * Recognises a CA from kubeadm, which repeats the CA's name as a subject alternative name. Older versions of kubeadm

@@ -3,9 +3,9 @@
 
 import { createHash } from 'node:crypto';
 import { type LedgerEntry, readCertificates } from '#pki';
-import { isAdopted } from '../../dir/adoption.js';
-import { type Endpoint, tlsHandshake } from '../../members/client/handshake.js';
-import { type Plan, peerEndpoint } from '../../plan/plan.js';
+import { isAdopted } from '../../dir/adoption.ts';
+import { type Endpoint, tlsHandshake } from '../../members/client/handshake.ts';
+import { type Plan, peerEndpoint } from '../../plan/plan.ts';
 
 export interface ObservedPort {
   readonly member: string;

@@ -1,12 +1,12 @@
 import { type EtcdClient, formatHexId } from '#cluster';
-import { requireSameCa } from '../../dir/adopted-ca.js';
-import { recordAdoptedMembers } from '../../dir/adoption.js';
-import { withLock } from '../../dir/lock.js';
-import { editPlan } from '../../dir/plan-write.js';
-import { respondingMembers } from '../../members/client/survey.js';
-import { withMember, withoutMember } from '../../plan/edit-text.js';
-import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { requireSameCa } from '../../dir/adopted-ca.ts';
+import { recordAdoptedMembers } from '../../dir/adoption.ts';
+import { withLock } from '../../dir/lock.ts';
+import { editPlan } from '../../dir/plan-write.ts';
+import { respondingMembers } from '../../members/client/survey.ts';
+import { withMember, withoutMember } from '../../plan/edit-text.ts';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 export interface MemberChanges {
   readonly added: readonly string[];

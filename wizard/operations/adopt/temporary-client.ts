@@ -5,10 +5,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClientAuthority, generateKey, keyToPem, pemOf, privateMode } from '#pki';
-import type { SuppliedCa } from '../../certificates/ca.js';
-import type { Credentials } from '../../members/client/handshake.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { usageError } from '../../util/errors/usage.js';
+import type { SuppliedCa } from '../../certificates/ca.ts';
+import type { Credentials } from '../../members/client/handshake.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { usageError } from '../../util/errors/usage.ts';
 
 const validity = { days: 1, minutes: 15 };
 

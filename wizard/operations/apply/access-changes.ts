@@ -1,17 +1,17 @@
 // Words what an apply grants and revokes, for its list of changes. The functions are pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { RoleComparison, UserComparison } from '../../access/comparison.js';
-import type { AccessFacts } from '../../access/desired/facts.js';
-import { describeEnd } from '../../access/difference.js';
-import { formatPermissions } from '../../access/format-keys.js';
-import { type PasswordDifference, toPasswordChanges } from '../../access/passwords.js';
-import { formatRole, previewAccess } from '../../access/preview.js';
-import type { ApplyStep } from '../../artifacts/apply.js';
-import { noPermissions } from '../../members/client/permissions.js';
-import type { Plan, PortalSettings } from '../../plan/plan.js';
-import { formatNames, quoteIfNeeded } from '../../util/format.js';
-import { automaticChange, type Change } from '../edits/change.js';
+import type { RoleComparison, UserComparison } from '../../access/comparison.ts';
+import type { AccessFacts } from '../../access/desired/facts.ts';
+import { describeEnd } from '../../access/difference.ts';
+import { formatPermissions } from '../../access/format-keys.ts';
+import { type PasswordDifference, toPasswordChanges } from '../../access/passwords.ts';
+import { formatRole, previewAccess } from '../../access/preview.ts';
+import type { ApplyStep } from '../../artifacts/apply.ts';
+import { noPermissions } from '../../members/client/permissions.ts';
+import type { Plan, PortalSettings } from '../../plan/plan.ts';
+import { formatNames, quoteIfNeeded } from '../../util/format.ts';
+import { automaticChange, type Change } from '../edits/change.ts';
 
 /**
  * A role that both gains and loses permissions is described as "new instead of old". The exact difference of two

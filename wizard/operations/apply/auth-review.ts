@@ -1,34 +1,34 @@
 // Enables auth on purpose, for `bootstrap` and `deploy`: reviews who would be locked out, and tests the sign-ins.
 
 import type { EtcdClient } from '#cluster';
-import type { AccessDifference } from '../../access/access-difference.js';
-import { reportDifference } from '../../access/difference.js';
+import type { AccessDifference } from '../../access/access-difference.ts';
+import { reportDifference } from '../../access/difference.ts';
 import {
   disableAuthCommand,
   hasApiServerUser,
   requireClientCertificates,
   settleAuth,
-} from '../../access/enable-auth.js';
-import { verifyGatewayNeedsPassword } from '../../access/probes/gateway-user.js';
-import { type Probe, probeMembers } from '../../access/probes/members.js';
-import { rootSignInProbe } from '../../access/probes/root-sign-in.js';
-import { confirmed, type Verification } from '../../access/probes/verification.js';
-import { importCaHint } from '../../artifacts/missing-ca.js';
-import { usesAdoptedFiles } from '../../dir/admin-files.js';
-import { adoptedLogin } from '../../dir/admin-login.js';
-import { isAdopted, type KnownClient } from '../../dir/adoption.js';
-import type { Session } from '../../dir/session.js';
-import { servesKubernetes } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import { apiServerUser } from '../../plan/applications.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { watchAccess } from '../credentials/observe.js';
-import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
-import { existingClientProbe, selectByRead } from '../users/existing-clients.js';
-import type { AccessOptions, AccessResult } from './access.js';
+} from '../../access/enable-auth.ts';
+import { verifyGatewayNeedsPassword } from '../../access/probes/gateway-user.ts';
+import { type Probe, probeMembers } from '../../access/probes/members.ts';
+import { rootSignInProbe } from '../../access/probes/root-sign-in.ts';
+import { confirmed, type Verification } from '../../access/probes/verification.ts';
+import { importCaHint } from '../../artifacts/missing-ca.ts';
+import { usesAdoptedFiles } from '../../dir/admin-files.ts';
+import { adoptedLogin } from '../../dir/admin-login.ts';
+import { isAdopted, type KnownClient } from '../../dir/adoption.ts';
+import type { Session } from '../../dir/session.ts';
+import { servesKubernetes } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { apiServerUser } from '../../plan/applications.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { watchAccess } from '../credentials/observe.ts';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.ts';
+import { existingClientProbe, selectByRead } from '../users/existing-clients.ts';
+import type { AccessOptions, AccessResult } from './access.ts';
 
 export interface ReviewedClients {
   /** The clients that should keep access with their own certificates. */

@@ -1,13 +1,13 @@
 // Lists what changes between two versions of a plan, for a review. It needs no DIR, key or cluster. Pure.
 
-import { listEditedFields } from '../../plan/differences.js';
-import type { Plan } from '../../plan/plan.js';
-import type { Change } from '../edits/change.js';
-import { compareAdmins, compareUsersAndRoles, listWatchRestart } from './review/access.js';
-import { describeField, type ListedChange } from './review/fields.js';
-import { listAddedMembers, listRestarts } from './review/members.js';
-import { comparePortals } from './review/portal.js';
-import { listRefusals } from './review/refusals.js';
+import { listEditedFields } from '../../plan/differences.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Change } from '../edits/change.ts';
+import { compareAdmins, compareUsersAndRoles, listWatchRestart } from './review/access.ts';
+import { describeField, type ListedChange } from './review/fields.ts';
+import { listAddedMembers, listRestarts } from './review/members.ts';
+import { comparePortals } from './review/portal.ts';
+import { listRefusals } from './review/refusals.ts';
 
 /**
  * Lists the refused edits, the gains and losses of access, the added members and the restarts. Every edited field that

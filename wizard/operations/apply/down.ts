@@ -1,15 +1,15 @@
 // `quorate down MEMBER…`: stops some of the members on this machine, while the others keep serving.
 
-import { withLock } from '../../dir/lock.js';
-import type { ObservedState } from '../../members/rollout/model.js';
-import { observeCluster } from '../../members/rollout/observe.js';
-import { canStop, hasQuorum } from '../../members/rollout/quorum.js';
-import { stopMembers } from '../../members/runtime/local/member-process.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { formatNames } from '../../util/format.js';
-import { describeQuorumNeed } from '../members/restart.js';
+import { withLock } from '../../dir/lock.ts';
+import type { ObservedState } from '../../members/rollout/model.ts';
+import { observeCluster } from '../../members/rollout/observe.ts';
+import { canStop, hasQuorum } from '../../members/rollout/quorum.ts';
+import { stopMembers } from '../../members/runtime/local/member-process.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { formatNames } from '../../util/format.ts';
+import { describeQuorumNeed } from '../members/restart.ts';
 
 /**
  * Returns which members serve. If no majority responds, every running member is assumed to serve, because it may only

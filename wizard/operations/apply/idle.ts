@@ -1,20 +1,20 @@
 // A cluster that is new or stopped gets the plan from its files, so a script's apply only writes those.
 
-import { readRecord } from '../../dir/applied-plan.js';
-import { requireLocalPids } from '../../dir/pid-files.js';
-import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.js';
-import { findWrittenInstallers } from '../../members/runtime/written-installers.js';
-import type { Workspace } from '../../members/workspace.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames } from '../../util/format.js';
-import type { Change } from '../edits/change.js';
-import { manualChange } from '../edits/change.js';
-import { hasRun } from '../member-state/has-run.js';
-import type { LiveMembers } from '../member-state/live.js';
-import { isAnyReachable, observeLiveMembers } from '../member-state/live.js';
-import { findLosers, findNarrowedRoles } from './withdrawals.js';
+import { readRecord } from '../../dir/applied-plan.ts';
+import { requireLocalPids } from '../../dir/pid-files.ts';
+import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.ts';
+import { findWrittenInstallers } from '../../members/runtime/written-installers.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames } from '../../util/format.ts';
+import type { Change } from '../edits/change.ts';
+import { manualChange } from '../edits/change.ts';
+import { hasRun } from '../member-state/has-run.ts';
+import type { LiveMembers } from '../member-state/live.ts';
+import { isAnyReachable, observeLiveMembers } from '../member-state/live.ts';
+import { findLosers, findNarrowedRoles } from './withdrawals.ts';
 
 /** A host that does not respond may have a running member. */
 async function areHostsStopped(workspace: Workspace): Promise<boolean> {

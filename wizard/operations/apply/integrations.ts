@@ -1,17 +1,17 @@
 // The "surroundings" phase of an apply covers what the plan configures outside the cluster: the Kubernetes API server's
 // files, the upkeep timer and the administrators' copy of DIR.
 
-import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.js';
-import type { Workspace } from '../../members/workspace.js';
-import { backupSettings } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { pluralize } from '../../util/format.js';
-import type { Change } from '../edits/change.js';
-import { automaticChange, manualChange } from '../edits/change.js';
-import { uploadToControlPlane } from '../kubernetes/bundles.js';
-import { lastDirCopySection } from '../sharing/contents.js';
-import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.js';
-import type { ListOptions } from './member-phase/phase.js';
+import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { backupSettings } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { pluralize } from '../../util/format.ts';
+import type { Change } from '../edits/change.ts';
+import { automaticChange, manualChange } from '../edits/change.ts';
+import { uploadToControlPlane } from '../kubernetes/bundles.ts';
+import { lastDirCopySection } from '../sharing/contents.ts';
+import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.ts';
+import type { ListOptions } from './member-phase/phase.ts';
 
 async function listControlPlaneChanges({ plan, dir }: Workspace): Promise<Change[]> {
   if (plan.controlPlane === undefined) return [];

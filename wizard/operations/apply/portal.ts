@@ -1,29 +1,29 @@
 // The portal phase of an apply.
 
 import { join } from 'node:path';
-import { signInDigest } from '../../access/records/exchange.js';
-import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
-import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
-import { readPortalFile } from '../../artifacts/portal.js';
-import { portalFolder } from '../../dir/layout.js';
-import { installerHint } from '../../members/runtime/installer-hints.js';
-import { resolveHost } from '../../members/runtime/ssh/survey.js';
-import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { portalUrl } from '../../plan/plan.js';
-import type { Change } from '../edits/change.js';
-import { automaticChange, manualChange } from '../edits/change.js';
+import { signInDigest } from '../../access/records/exchange.ts';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.ts';
+import { askPortal, isPortalRunning } from '../../access/records/synchronize.ts';
+import { readPortalFile } from '../../artifacts/portal.ts';
+import { portalFolder } from '../../dir/layout.ts';
+import { installerHint } from '../../members/runtime/installer-hints.ts';
+import { resolveHost } from '../../members/runtime/ssh/survey.ts';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { PortalSettings } from '../../plan/plan.ts';
+import { portalUrl } from '../../plan/plan.ts';
+import type { Change } from '../edits/change.ts';
+import { automaticChange, manualChange } from '../edits/change.ts';
 import {
   hadBackgroundPortal,
   isBackgroundPortalAlive,
   startBackgroundPortal,
   stopBackgroundPortal,
-} from '../portal/background.js';
-import { portalPlacementAdvice } from '../portal/placement.js';
-import { startPortalOnHost } from '../portal/start.js';
-import { readPortalTarget, stillReaches } from '../portal/stranded-kits.js';
-import { listAdmissionChanges } from './access-changes.js';
+} from '../portal/background.ts';
+import { portalPlacementAdvice } from '../portal/placement.ts';
+import { startPortalOnHost } from '../portal/start.ts';
+import { readPortalTarget, stillReaches } from '../portal/stranded-kits.ts';
+import { listAdmissionChanges } from './access-changes.ts';
 
 /** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
 async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {

@@ -1,10 +1,10 @@
-import { refuseReadmission } from '../../access/probes/readmission.js';
-import { readRoster } from '../../access/records/roster.js';
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import type { Workspace } from '../../members/workspace.js';
-import { usersOf } from '../../plan/plan.js';
-import { observeStore } from '../credentials/observe.js';
-import { inheritedRolesError, usersWithFirstKit } from '../users/reused-names.js';
+import { refuseReadmission } from '../../access/probes/readmission.ts';
+import { readRoster } from '../../access/records/roster.ts';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { usersOf } from '../../plan/plan.ts';
+import { observeStore } from '../credentials/observe.ts';
+import { inheritedRolesError, usersWithFirstKit } from '../users/reused-names.ts';
 
 /**
  * Refuses to add removed users back while their old certificates may still work. The access phase would refuse them

@@ -1,24 +1,24 @@
 // `quorate up` and `quorate down`: starts the local members with the applied plan, and stops them.
 
-import { gitExposureWarning, protectFromGit } from '../../dir/gitignore.js';
-import type { Session } from '../../dir/session.js';
-import type { UpOptions } from '../../members/runtime/local/checks.js';
-import type { StartedMember } from '../../members/runtime/local/member-process.js';
-import { stopAllMembers } from '../../members/runtime/local/member-process.js';
-import { describeOrphans, findOrphans } from '../../members/runtime/local/orphans.js';
-import type { MemberFault } from '../../members/runtime/runtime.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { printPendingAccess } from '../credentials/pending-access.js';
-import { reconcileUsersAndReport } from '../credentials/reconcile-report.js';
-import type { StartupResult } from '../local/start.js';
-import { startCluster } from '../local/start.js';
-import { recordAccessInStore } from '../local/withdrawals.js';
-import { stopBackgroundPortal } from '../portal/background.js';
-import { resumePortal } from '../portal/start.js';
-import { warnOfUnfinishedRecovery } from '../recovery/unfinished.js';
-import { type Alarms, warnOfAlarms } from '../start/alarms.js';
+import { gitExposureWarning, protectFromGit } from '../../dir/gitignore.ts';
+import type { Session } from '../../dir/session.ts';
+import type { UpOptions } from '../../members/runtime/local/checks.ts';
+import type { StartedMember } from '../../members/runtime/local/member-process.ts';
+import { stopAllMembers } from '../../members/runtime/local/member-process.ts';
+import { describeOrphans, findOrphans } from '../../members/runtime/local/orphans.ts';
+import type { MemberFault } from '../../members/runtime/runtime.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { printPendingAccess } from '../credentials/pending-access.ts';
+import { reconcileUsersAndReport } from '../credentials/reconcile-report.ts';
+import type { StartupResult } from '../local/start.ts';
+import { startCluster } from '../local/start.ts';
+import { recordAccessInStore } from '../local/withdrawals.ts';
+import { stopBackgroundPortal } from '../portal/background.ts';
+import { resumePortal } from '../portal/start.ts';
+import { warnOfUnfinishedRecovery } from '../recovery/unfinished.ts';
+import { type Alarms, warnOfAlarms } from '../start/alarms.ts';
 
 export interface LocalStart {
   readonly started: readonly StartedMember[];

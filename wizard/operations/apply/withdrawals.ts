@@ -2,23 +2,23 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
-import { bootstrapUsersAndRoles } from '../../access/bootstrap.js';
-import { byName } from '../../access/desired/facts.js';
-import { endOf } from '../../access/difference.js';
-import { effectiveRolePermissions, effectiveUserPermissions, toUsersAndRoles } from '../../access/users-and-roles.js';
-import { readRecord } from '../../dir/applied-plan.js';
-import { parseOwnPlan, readAppliedPlan } from '../../dir/plan-store.js';
-import { recordApplied } from '../../dir/record-write.js';
-import { withRootClient } from '../../members/client/client.js';
-import { coversPermissions, intersectPermissions } from '../../members/client/permissions.js';
-import { openWorkspace, type Workspace } from '../../members/workspace.js';
-import type { Plan, User } from '../../plan/plan.js';
-import { grantExpiry } from '../../plan/until.js';
-import { replaceAt, withValue } from '../../plan/yaml-edit.js';
-import { readYamlValue } from '../../plan/yaml-text.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { valueAt } from '../../util/input.js';
-import { observeLiveMembers, withReachableMembers } from '../member-state/live.js';
+import { bootstrapUsersAndRoles } from '../../access/bootstrap.ts';
+import { byName } from '../../access/desired/facts.ts';
+import { endOf } from '../../access/difference.ts';
+import { effectiveRolePermissions, effectiveUserPermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
+import { readRecord } from '../../dir/applied-plan.ts';
+import { parseOwnPlan, readAppliedPlan } from '../../dir/plan-store.ts';
+import { recordApplied } from '../../dir/record-write.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { coversPermissions, intersectPermissions } from '../../members/client/permissions.ts';
+import { openWorkspace, type Workspace } from '../../members/workspace.ts';
+import type { Plan, User } from '../../plan/plan.ts';
+import { grantExpiry } from '../../plan/until.ts';
+import { replaceAt, withValue } from '../../plan/yaml-edit.ts';
+import { readYamlValue } from '../../plan/yaml-text.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { valueAt } from '../../util/input.ts';
+import { observeLiveMembers, withReachableMembers } from '../member-state/live.ts';
 
 /** Returns the users who may do less, or for a shorter time, with the second plan. */
 export function findLosers(applied: Plan, plan: Plan, now: Date): readonly string[] {

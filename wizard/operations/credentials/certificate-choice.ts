@@ -2,22 +2,22 @@
 
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, type RevocationReason, readCertificates, stateOf } from '#pki';
-import { certificateDeviceId } from '../../access/records/devices.js';
-import type { IssuedCertificate } from '../../access/records/invitations.js';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { requireCa } from '../../artifacts/missing-ca.js';
-import { resolveCertificateFiles } from '../../certificates/ca-history.js';
-import { findCertificatesForKeys, findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.js';
-import { currentAdoptedUsers } from '../../dir/adoption.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.js';
-import type { CertificateSelection } from './end.js';
-import { findLeakedPasswords } from './end.js';
+import { certificateDeviceId } from '../../access/records/devices.ts';
+import type { IssuedCertificate } from '../../access/records/invitations.ts';
+import { synchronizePortal } from '../../access/records/synchronize.ts';
+import { requireCa } from '../../artifacts/missing-ca.ts';
+import { resolveCertificateFiles } from '../../certificates/ca-history.ts';
+import { findCertificatesForKeys, findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.ts';
+import { currentAdoptedUsers } from '../../dir/adoption.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.ts';
+import type { CertificateSelection } from './end.ts';
+import { findLeakedPasswords } from './end.ts';
 
 export interface PlannedRevocation {
   readonly selection: CertificateSelection;

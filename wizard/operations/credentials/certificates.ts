@@ -8,15 +8,15 @@ import {
   resolveProfile,
   stateOf,
 } from '#pki';
-import { isAdopted } from '../../dir/adoption.js';
-import { withDirLedger, withDirLedgers } from '../../dir/authority.js';
-import { kitFiles, pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.js';
-import type { Plan } from '../../plan/plan.js';
-import { findProfile } from '../../plan/profiles.js';
-import { command } from '../../util/errors/hints.js';
-import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
+import { isAdopted } from '../../dir/adoption.ts';
+import { withDirLedger, withDirLedgers } from '../../dir/authority.ts';
+import { kitFiles, pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { findProfile } from '../../plan/profiles.ts';
+import { command } from '../../util/errors/hints.ts';
+import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.ts';
 
 // Finds the certificates that authenticate as a user: those with the user's name as common name, of any profile. The
 // gateway certificate in their kit counts too.

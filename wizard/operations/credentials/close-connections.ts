@@ -1,9 +1,9 @@
-import { findRestartObstacle } from '../../access/restarts/close.js';
-import { formatHolders } from '../../access/restarts/messages.js';
-import { observeOwedRestarts } from '../../access/restarts/open-connections.js';
-import type { Workspace } from '../../members/workspace.js';
-import { command } from '../../util/errors/hints.js';
-import { automaticChange, type Change, manualChange } from '../edits/change.js';
+import { findRestartObstacle } from '../../access/restarts/close.ts';
+import { formatHolders } from '../../access/restarts/messages.ts';
+import { observeOwedRestarts } from '../../access/restarts/open-connections.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { command } from '../../util/errors/hints.ts';
+import { automaticChange, type Change, manualChange } from '../edits/change.ts';
 
 /** Lists the restart that earlier revocations still need. Members that can't be reached are listed elsewhere. */
 export async function listOpenConnections(workspace: Workspace): Promise<readonly Change[]> {

@@ -1,13 +1,13 @@
 // Updates of access from DIR that several commands share.
 
 import type { EtcdClient } from '#cluster';
-import type { AccessFilter } from '../../access/desired/filter.js';
-import { openWritingSite, type WritingSiteOptions } from '../../access/dir-writer.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
-import type { RemovedUser } from '../../access/records/roster.js';
-import { type AccessUpdate, type AppliedUpdate, syncAccess } from '../../access/sync.js';
-import type { Workspace } from '../../members/workspace.js';
+import type { AccessFilter } from '../../access/desired/filter.ts';
+import { openWritingSite, type WritingSiteOptions } from '../../access/dir-writer.ts';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { findPasswordDifferences, updatePasswords } from '../../access/passwords.ts';
+import type { RemovedUser } from '../../access/records/roster.ts';
+import { type AccessUpdate, type AppliedUpdate, syncAccess } from '../../access/sync.ts';
+import type { Workspace } from '../../members/workspace.ts';
 
 /** Updates the store's users and roles that `filter` selects, and records the result in the access history. */
 export const syncAccessFromDir = async (

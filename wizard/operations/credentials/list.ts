@@ -1,22 +1,22 @@
 // Lists everything that a user can authenticate with or obtain a certificate with.
 
-import { isAccepted } from '../../access/probes/revocations.js';
-import { membersOf, type Verification } from '../../access/probes/verification.js';
-import { isPending } from '../../access/records/decisions.js';
-import { certificateDeviceId, type Device } from '../../access/records/devices.js';
-import type { InvitationWithId } from '../../access/records/invitations.js';
-import { isFromAccessRequest } from '../../access/records/people.js';
-import { readRoster } from '../../access/records/roster.js';
-import type { PortalView } from '../../access/records/synchronize.js';
-import { findOpenConnections, type OpenConnections } from '../../access/restarts/open-connections.js';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import type { Workspace } from '../../members/workspace.js';
-import { certificateOwner } from '../../plan/gateway-certificate.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { formatTimestamp, quoteIfNeeded } from '../../util/format.js';
-import { validUserCertificates } from './certificates.js';
-import { observeStore } from './observe.js';
+import { isAccepted } from '../../access/probes/revocations.ts';
+import { membersOf, type Verification } from '../../access/probes/verification.ts';
+import { isPending } from '../../access/records/decisions.ts';
+import { certificateDeviceId, type Device } from '../../access/records/devices.ts';
+import type { InvitationWithId } from '../../access/records/invitations.ts';
+import { isFromAccessRequest } from '../../access/records/people.ts';
+import { readRoster } from '../../access/records/roster.ts';
+import type { PortalView } from '../../access/records/synchronize.ts';
+import { findOpenConnections, type OpenConnections } from '../../access/restarts/open-connections.ts';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { certificateOwner } from '../../plan/gateway-certificate.ts';
+import { type Plan, usersOf } from '../../plan/plan.ts';
+import { formatTimestamp, quoteIfNeeded } from '../../util/format.ts';
+import { validUserCertificates } from './certificates.ts';
+import { observeStore } from './observe.ts';
 
 export type Credential =
   | OpenConnections

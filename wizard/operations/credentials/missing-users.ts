@@ -2,16 +2,16 @@
 // confirmed removes them.
 
 import assert from 'node:assert/strict';
-import { usersMissingFromPlan } from '../../access/records/roster.js';
-import { amendRecord } from '../../dir/record-write.js';
-import type { Workspace } from '../../members/workspace.js';
-import { withoutUser } from '../../plan/edit-text.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames } from '../../util/format.js';
-import { endCredentials } from './end.js';
-import { printRevokedUsers } from './reconcile-report.js';
-import { reportWhatStillWorks } from './report.js';
+import { usersMissingFromPlan } from '../../access/records/roster.ts';
+import { amendRecord } from '../../dir/record-write.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { withoutUser } from '../../plan/edit-text.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames } from '../../util/format.ts';
+import { endCredentials } from './end.ts';
+import { printRevokedUsers } from './reconcile-report.ts';
+import { reportWhatStillWorks } from './report.ts';
 
 /** Throws `plan-differs` if users whom the plan lacks still have access, as after an apply that has failed. */
 export async function requireNoMissingUsers(workspace: Workspace): Promise<void> {

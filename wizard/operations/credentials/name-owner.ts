@@ -1,15 +1,15 @@
 // A user name has one owner: the plan, single sign-on or an approved request. Two owners would share one user's roles.
 
-import { activeGrants } from '../../access/history/grants.js';
-import { approvedUsers } from '../../access/history/log.js';
-import { isFromAccessRequest } from '../../access/records/people.js';
-import { predatesRemoval } from '../../access/records/revocations.js';
-import { recordedRoster } from '../../access/records/roster.js';
-import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
-import { confusableSkeleton } from '../../plan/look-alikes.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { activeGrants } from '../../access/history/grants.ts';
+import { approvedUsers } from '../../access/history/log.ts';
+import { isFromAccessRequest } from '../../access/records/people.ts';
+import { predatesRemoval } from '../../access/records/revocations.ts';
+import { recordedRoster } from '../../access/records/roster.ts';
+import { type PortalView, synchronizePortal } from '../../access/records/synchronize.ts';
+import { confusableSkeleton } from '../../plan/look-alikes.ts';
+import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 type Owner = 'sign-in' | 'request';
 

@@ -1,9 +1,9 @@
 // Probes that test whether a new password works and whether the old password is rejected.
 
 import { hasCode } from '#cluster';
-import type { Probe, ProbedMember } from '../../access/probes/members.js';
-import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import type { Probe, ProbedMember } from '../../access/probes/members.ts';
+import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 
 type Outcomes = Readonly<Record<'accepted' | 'rejected', Outcome>>;
 

@@ -1,9 +1,9 @@
-import { computeDrift, readLiveAccess } from '../../access/drift.js';
-import type { UserOrRoleChange } from '../../access/preview.js';
-import { userFindings } from '../../doctor/access.js';
-import type { Workspace } from '../../members/workspace.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import { computeDrift, readLiveAccess } from '../../access/drift.ts';
+import type { UserOrRoleChange } from '../../access/preview.ts';
+import { userFindings } from '../../doctor/access.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 
 // Reports pending access changes. Passwords are not compared, because the store takes 0.1 s to check each one.
 

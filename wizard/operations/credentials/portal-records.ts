@@ -1,10 +1,10 @@
 // After a restore, only the portal's journal knows the certificates that it has issued since the snapshot.
 
-import type { PortalView } from '../../access/records/synchronize.js';
-import { readRestoreHistory } from '../../dir/restore-history.js';
-import type { Workspace } from '../../members/workspace.js';
-import { command } from '../../util/errors/hints.js';
-import { leaveStep } from '../../util/errors/work.js';
+import type { PortalView } from '../../access/records/synchronize.ts';
+import { readRestoreHistory } from '../../dir/restore-history.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { command } from '../../util/errors/hints.ts';
+import { leaveStep } from '../../util/errors/work.ts';
 
 /** Leaves a step if the journal was not read, and may have certificates of these users. */
 export async function checkPortalRecords(

@@ -1,15 +1,15 @@
-import { expectRejection } from '../../access/probes/revocations.js';
-import { withLock } from '../../dir/lock.js';
-import type { Reporter } from '../../dir/session.js';
-import type { Workspace } from '../../members/workspace.js';
-import { usersOf } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.js';
-import { reportCrlDistribution, uploadCertificates } from '../deliver-certificates.js';
-import { revokedCertificatesOf } from './certificates.js';
-import { recordAdoptedRemovals } from './end.js';
-import { type ReconcileOptions, reconcileUsers, type UserReconcileResult } from './reconcile.js';
-import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.js';
+import { expectRejection } from '../../access/probes/revocations.ts';
+import { withLock } from '../../dir/lock.ts';
+import type { Reporter } from '../../dir/session.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { usersOf } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames, pluralize, quoteIfNeeded } from '../../util/format.ts';
+import { reportCrlDistribution, uploadCertificates } from '../deliver-certificates.ts';
+import { revokedCertificatesOf } from './certificates.ts';
+import { recordAdoptedRemovals } from './end.ts';
+import { type ReconcileOptions, reconcileUsers, type UserReconcileResult } from './reconcile.ts';
+import { type RevokedUsers, readmitUsers, revokeUsers } from './revoke.ts';
 
 // User maintenance steps that several commands run, with their output.
 

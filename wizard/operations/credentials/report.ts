@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { groupByUser } from '../../access/history/grants.js';
-import { kitFiles } from '../../dir/layout.js';
-import type { Session } from '../../dir/session.js';
-import { command } from '../../util/errors/hints.js';
-import { leaveStep } from '../../util/errors/work.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import type { EndedCredentials } from './end.js';
-import { describeCredential, isOpenConnection } from './list.js';
+import { groupByUser } from '../../access/history/grants.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import type { Session } from '../../dir/session.ts';
+import { command } from '../../util/errors/hints.ts';
+import { leaveStep } from '../../util/errors/work.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import type { EndedCredentials } from './end.ts';
+import { describeCredential, isOpenConnection } from './list.ts';
 
 const maxShown = 10;
 

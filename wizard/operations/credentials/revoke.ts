@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityState, currentUsername, type Ledger, type LedgerEntry, stateOf } from '#pki';
-import { byName } from '../../access/desired/facts.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { certificateDeviceId, type Device } from '../../access/records/devices.js';
-import { predatesRemoval, removalTime } from '../../access/records/revocations.js';
+import { byName } from '../../access/desired/facts.ts';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { certificateDeviceId, type Device } from '../../access/records/devices.ts';
+import { predatesRemoval, removalTime } from '../../access/records/revocations.ts';
 import {
   type RemovedUser,
   readRoster,
@@ -12,27 +12,27 @@ import {
   type UserRoster,
   usersMissingFromPlan,
   writeRoster,
-} from '../../access/records/roster.js';
-import { type PortalView, synchronizePortal } from '../../access/records/synchronize.js';
-import { oweRestarts } from '../../access/restarts/in-dir.js';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.js';
-import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.js';
-import { unlockCa, withDirLedger, withDirLedgers } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { secondTrustedCaDir } from '../../dir/rotation-stage.js';
-import type { Workspace } from '../../members/workspace.js';
-import { certificateOwner } from '../../plan/gateway-certificate.js';
-import { usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { beginWork } from '../../util/errors/work.js';
-import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.js';
-import { mayHaveRun } from '../member-state/has-run.js';
-import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.js';
-import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.js';
-import { checkPortalRecords } from './portal-records.js';
+} from '../../access/records/roster.ts';
+import { type PortalView, synchronizePortal } from '../../access/records/synchronize.ts';
+import { oweRestarts } from '../../access/restarts/in-dir.ts';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { type RevocationResult, revokeInAllCas } from '../../certificates/revoking.ts';
+import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.ts';
+import { unlockCa, withDirLedger, withDirLedgers } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { withLock } from '../../dir/lock.ts';
+import { secondTrustedCaDir } from '../../dir/rotation-stage.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { certificateOwner } from '../../plan/gateway-certificate.ts';
+import { usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.ts';
+import { mayHaveRun } from '../member-state/has-run.ts';
+import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.ts';
+import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.ts';
+import { checkPortalRecords } from './portal-records.ts';
 
 // Every user removal goes through this module, which records it in DIR, sends it to the portal, and revokes the
 // certificates. The functions take `now`, because all records of one removal must have the same time.

@@ -1,12 +1,12 @@
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
-import { deleteEndDates } from '../../access/end-dates.js';
-import { deleteUser } from '../../access/reconcile.js';
-import { deletePortalUserRecord } from '../../access/records/people.js';
-import { oweInDir } from '../../access/restarts/in-dir.js';
-import { withRootClient } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { deleteEndDates } from '../../access/end-dates.ts';
+import { deleteUser } from '../../access/reconcile.ts';
+import { deletePortalUserRecord } from '../../access/records/people.ts';
+import { oweInDir } from '../../access/restarts/in-dir.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 const timeoutMs = 10_000;
 

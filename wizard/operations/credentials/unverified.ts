@@ -1,9 +1,9 @@
-import { membersOf, type Verification } from '../../access/probes/verification.js';
-import { findStoppedMembers } from '../../access/restarts/observe.js';
-import type { Workspace } from '../../members/workspace.js';
-import { leaveStep } from '../../util/errors/work.js';
-import { formatNames } from '../../util/format.js';
-import { mayHaveRun } from '../member-state/has-run.js';
+import { membersOf, type Verification } from '../../access/probes/verification.ts';
+import { findStoppedMembers } from '../../access/restarts/observe.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { leaveStep } from '../../util/errors/work.ts';
+import { formatNames } from '../../util/format.ts';
+import { mayHaveRun } from '../member-state/has-run.ts';
 
 /**
  * Leaves a step for each member at which the end of access could not be tested, because it may still serve other

@@ -1,16 +1,16 @@
 // Verifies at every member that the credentials which `endCredentials` ended no longer work.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Probe } from '../../access/probes/members.js';
-import { confirmRevocations } from '../../access/probes/revocations.js';
-import { unverified, type Verification } from '../../access/probes/verification.js';
-import { readRemovals } from '../../access/records/held-names.js';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { withLock } from '../../dir/lock.js';
-import type { UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { EndedCredentials } from './end.js';
-import { requireVerifiedEnd } from './unverified.js';
+import type { Probe } from '../../access/probes/members.ts';
+import { confirmRevocations } from '../../access/probes/revocations.ts';
+import { unverified, type Verification } from '../../access/probes/verification.ts';
+import { readRemovals } from '../../access/records/held-names.ts';
+import { synchronizePortal } from '../../access/records/synchronize.ts';
+import { withLock } from '../../dir/lock.ts';
+import type { UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { EndedCredentials } from './end.ts';
+import { requireVerifiedEnd } from './unverified.ts';
 
 /**
  * Tests that the members enforce the selected revocations. It then tells the portal which names of removed users may be

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import coerce from 'semver/functions/coerce.js';
 import { ensureFolder } from '#pki';
-import { writeWithheldKits } from '../../artifacts/release-kits.js';
-import { adoptedMembers } from '../../dir/adoption.js';
-import { forgetAuth, recordInstallersWithAuth } from '../../dir/auth-state.js';
-import { forgetRun } from '../../dir/has-run.js';
-import { withLock } from '../../dir/lock.js';
-import { keepOutOfGit } from '../../dir/secret-outputs.js';
-import { matchMembers } from '../../members/client/member-match.js';
-import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../members/engine/flawed-etcd.js';
-import type { InstallerRelease, Release, ReleaseOptions } from '../../members/packaging/release.js';
+import { writeWithheldKits } from '../../artifacts/release-kits.ts';
+import { adoptedMembers } from '../../dir/adoption.ts';
+import { forgetAuth, recordInstallersWithAuth } from '../../dir/auth-state.ts';
+import { forgetRun } from '../../dir/has-run.ts';
+import { withLock } from '../../dir/lock.ts';
+import { keepOutOfGit } from '../../dir/secret-outputs.ts';
+import { matchMembers } from '../../members/client/member-match.ts';
+import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../members/engine/flawed-etcd.ts';
+import type { InstallerRelease, Release, ReleaseOptions } from '../../members/packaging/release.ts';
 import {
   blockedSteps,
   incompleteRolloutError,
@@ -17,28 +17,28 @@ import {
   type RolloutOptions,
   retryHint,
   rollOut,
-} from '../../members/rollout/rollout.js';
-import { type ChangeScope, changeScopes } from '../../members/runtime/driver.js';
-import { firstDataPacker, needsFirstData, requireInstallers } from '../../members/runtime/first-data.js';
-import { writeInstaller } from '../../members/runtime/hosts/installer.js';
-import { advanceLineage } from '../../members/runtime/hosts/lineage.js';
-import { type UninstallPrompts, uninstallMembers } from '../../members/runtime/hosts/remove.js';
-import { findDropIns } from '../../members/runtime/hosts/tree.js';
-import { releaseCallbacks } from '../../members/runtime/planned-release.js';
-import { withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import { recordInstaller } from '../../members/runtime/written-installers.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import { findAddedMembers, withoutMembers } from '../member-state/added.js';
-import { hasRun } from '../member-state/has-run.js';
-import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
-import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.js';
-import { checkStagedData } from '../restore/staged-checks.js';
-import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
-import { prepareForInstallers } from './installer-upgrade.js';
+} from '../../members/rollout/rollout.ts';
+import { type ChangeScope, changeScopes } from '../../members/runtime/driver.ts';
+import { firstDataPacker, needsFirstData, requireInstallers } from '../../members/runtime/first-data.ts';
+import { writeInstaller } from '../../members/runtime/hosts/installer.ts';
+import { advanceLineage } from '../../members/runtime/hosts/lineage.ts';
+import { type UninstallPrompts, uninstallMembers } from '../../members/runtime/hosts/remove.ts';
+import { findDropIns } from '../../members/runtime/hosts/tree.ts';
+import { releaseCallbacks } from '../../members/runtime/planned-release.ts';
+import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import { recordInstaller } from '../../members/runtime/written-installers.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { findAddedMembers, withoutMembers } from '../member-state/added.ts';
+import { hasRun } from '../member-state/has-run.ts';
+import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.ts';
+import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.ts';
+import { checkStagedData } from '../restore/staged-checks.ts';
+import { joinAddedMembers, prepareAddedMembers } from '../start/join.ts';
+import { prepareForInstallers } from './installer-upgrade.ts';
 
 export interface DeployOptions extends Pick<RolloutOptions, 'dryRun'> {
   /** Called before anything is changed, with the planned rollout and the members that join after it. Throw to abort. */

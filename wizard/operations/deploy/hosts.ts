@@ -1,12 +1,12 @@
 // Host operations that the wizard and the portal commands run outside a rollout.
 
-import { withSay } from '../../dir/session.js';
-import type { ReleaseOptions } from '../../members/packaging/release.js';
-import { Host } from '../../members/runtime/hosts/host.js';
-import { preflightNewCluster } from '../../members/runtime/hosts/new-cluster.js';
-import { connectAllOrThrow } from '../../members/runtime/ssh/connect.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
+import { withSay } from '../../dir/session.ts';
+import type { ReleaseOptions } from '../../members/packaging/release.ts';
+import { Host } from '../../members/runtime/hosts/host.ts';
+import { preflightNewCluster } from '../../members/runtime/hosts/new-cluster.ts';
+import { connectAllOrThrow } from '../../members/runtime/ssh/connect.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
 
 /**
  * Runs the preflight checks on the hosts of a new cluster. DIR need not exist yet.

@@ -1,9 +1,9 @@
 // Supplies the hints about what to do before and after running an installer.
 
-import type { Workspace } from '../../members/workspace.js';
-import { type Member, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { observeLiveMembers } from '../member-state/live.js';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Member, plannedEtcdPath, plannedEtcdVersion } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
 
 /**
  * Returns the etcd version that the cluster runs, which a new host's installer has to contain. Undefined if the plan

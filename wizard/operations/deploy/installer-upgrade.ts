@@ -1,15 +1,15 @@
 // Prepares a running cluster for installers with the next minor version of etcd.
 
-import { withRootClient } from '../../members/client/client.js';
-import { stepTexts } from '../../members/rollout/describe.js';
-import { preparations } from '../../members/rollout/preparation.js';
-import type { MinorChange } from '../../members/runtime/driver.js';
-import { checkStarts, requireStartable } from '../../members/runtime/start-preflight.js';
-import type { Workspace } from '../../members/workspace.js';
-import { quorumSize } from '../../plan/plan.js';
-import { formatNames } from '../../util/format.js';
-import { hasRun } from '../member-state/has-run.js';
-import { observeLiveMembers } from '../member-state/live.js';
+import { withRootClient } from '../../members/client/client.ts';
+import { stepTexts } from '../../members/rollout/describe.ts';
+import { preparations } from '../../members/rollout/preparation.ts';
+import type { MinorChange } from '../../members/runtime/driver.ts';
+import { checkStarts, requireStartable } from '../../members/runtime/start-preflight.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { quorumSize } from '../../plan/plan.ts';
+import { formatNames } from '../../util/format.ts';
+import { hasRun } from '../member-state/has-run.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
 
 /**
  * Takes the steps of an upgrade that need only the members' client ports. They stay valid while the members keep their

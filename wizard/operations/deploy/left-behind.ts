@@ -1,12 +1,12 @@
-import { listEntryOf } from '../../members/client/member-match.js';
-import type { PreflightDetails } from '../../members/runtime/hosts/preflight.js';
-import type { Workspace } from '../../members/workspace.js';
-import { canonicalHost, hostOfUrl } from '../../plan/address.js';
-import { hasPeerNetwork } from '../../plan/plan.js';
-import type { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { type Change, refusedChange } from '../edits/change.js';
-import type { LiveMembers } from '../member-state/live.js';
+import { listEntryOf } from '../../members/client/member-match.ts';
+import type { PreflightDetails } from '../../members/runtime/hosts/preflight.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { canonicalHost, hostOfUrl } from '../../plan/address.ts';
+import { hasPeerNetwork } from '../../plan/plan.ts';
+import type { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { type Change, refusedChange } from '../edits/change.ts';
+import type { LiveMembers } from '../member-state/live.ts';
 
 /**
  * Explains a failed preflight check by the plan edits that caused it: a member was given another folder or server,

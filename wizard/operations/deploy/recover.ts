@@ -1,21 +1,21 @@
 // Recovers the hosts' revocations into an older or a new copy of DIR, after the copy that deployed the hosts was lost.
 
-import { updateCrl } from '../../certificates/revoking.js';
+import { updateCrl } from '../../certificates/revoking.ts';
 import {
   type CrlSummary,
   knownAuthorities,
   readCrlSummary,
   serialsNotRevokedInDir,
-} from '../../dir/authority-history.js';
-import { readInstalledCrl, throwConflicts } from '../../members/runtime/hosts/conflicts.js';
-import { addDeployedMembers } from '../../members/runtime/hosts/deployed.js';
-import type { IdentifiedHost } from '../../members/runtime/hosts/generations.js';
-import { identifyHosts, recordGeneration } from '../../members/runtime/hosts/generations.js';
-import { inheritGenerations } from '../../members/runtime/hosts/lineage.js';
-import { withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { supersedeHostDirCopies } from '../sharing/share.js';
+} from '../../dir/authority-history.ts';
+import { readInstalledCrl, throwConflicts } from '../../members/runtime/hosts/conflicts.ts';
+import { addDeployedMembers } from '../../members/runtime/hosts/deployed.ts';
+import type { IdentifiedHost } from '../../members/runtime/hosts/generations.ts';
+import { identifyHosts, recordGeneration } from '../../members/runtime/hosts/generations.ts';
+import { inheritGenerations } from '../../members/runtime/hosts/lineage.ts';
+import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { supersedeHostDirCopies } from '../sharing/share.ts';
 
 const identify = (workspace: Workspace) =>
   identifyHosts({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, true);

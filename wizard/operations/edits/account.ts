@@ -2,14 +2,14 @@
 // administrator has given it.
 
 import { join } from 'node:path';
-import { appliedPlanFile } from '../../dir/layout.js';
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import { otherAccountHint } from '../../members/runtime/hints.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isFilesOnly } from '../../plan/plan.js';
-import { accountField, formatAccount, serviceAccount } from '../../plan/service-account.js';
-import { observeLiveMembers } from '../member-state/live.js';
-import { type Change, refusedChange } from './change.js';
+import { appliedPlanFile } from '../../dir/layout.ts';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import { otherAccountHint } from '../../members/runtime/hints.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isFilesOnly } from '../../plan/plan.ts';
+import { accountField, formatAccount, serviceAccount } from '../../plan/service-account.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
+import { type Change, refusedChange } from './change.ts';
 
 async function isInstalled(workspace: Workspace): Promise<boolean> {
   const { dir, runtime } = workspace;

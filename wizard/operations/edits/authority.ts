@@ -3,16 +3,16 @@
 import { join } from 'node:path';
 import type { AuthorityChain, Certificate } from '#pki';
 import { authorityState, parseSubtree, permittedSubtreeIds, subtreeId } from '#pki';
-import { authorityArtifact } from '../../artifacts/desired.js';
-import { hasOwnRoot } from '../../certificates/ca-checks.js';
-import { withDirLedger } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { readRotationStage } from '../../dir/rotation-stage.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import type { Change } from './change.js';
-import { manualChange, refusedChange } from './change.js';
+import { authorityArtifact } from '../../artifacts/desired.ts';
+import { hasOwnRoot } from '../../certificates/ca-checks.ts';
+import { withDirLedger } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { readRotationStage } from '../../dir/rotation-stage.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { Change } from './change.ts';
+import { manualChange, refusedChange } from './change.ts';
 
 const rotationHint = ({ pki }: Plan): string =>
   `set it back, or replace the CA: ${command(pki.authority === 'offline-root' ? 'cert ca-request' : 'cert rotate-ca')}`;

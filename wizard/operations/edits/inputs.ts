@@ -3,20 +3,20 @@
 
 import { join, resolve } from 'node:path';
 import { authorityState, constraintFindings, fitToConstraints, pathExists } from '#pki';
-import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
-import type { ApplyStep } from '../../artifacts/apply.js';
-import { refuseUnenforcedDates } from '../../artifacts/end-dates.js';
-import { requestMissing } from '../../artifacts/kinds/certificate.js';
-import { checkKeyPair } from '../../artifacts/kinds/copy.js';
-import { requirePeerDomainKept } from '../../artifacts/members.js';
-import { readPortalFile } from '../../artifacts/portal.js';
-import { pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Change } from './change.js';
-import { refusedChange } from './change.js';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.ts';
+import type { ApplyStep } from '../../artifacts/apply.ts';
+import { refuseUnenforcedDates } from '../../artifacts/end-dates.ts';
+import { requestMissing } from '../../artifacts/kinds/certificate.ts';
+import { checkKeyPair } from '../../artifacts/kinds/copy.ts';
+import { requirePeerDomainKept } from '../../artifacts/members.ts';
+import { readPortalFile } from '../../artifacts/portal.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { PortalSettings } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Change } from './change.ts';
+import { refusedChange } from './change.ts';
 
 const refusalOf = (field: string, { message, hint = '' }: WizardError): Change[] => [
   refusedChange(field, message, hint),

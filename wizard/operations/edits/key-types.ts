@@ -2,17 +2,17 @@
 
 import { join } from 'node:path';
 import { authorityState, certificateKeyType, type KeyType, readCertificates } from '#pki';
-import { hasOwnRoot } from '../../certificates/ca-checks.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../dir/layout.js';
-import { readRotationStage } from '../../dir/rotation-stage.js';
-import type { Workspace } from '../../members/workspace.js';
-import { worksWithKey } from '../../plan/cipher-suites.js';
-import { kitUsersOf, type Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command, renderCommand } from '../../util/errors/hints.js';
-import type { Change } from './change.js';
-import { manualChange, refusedChange } from './change.js';
+import { hasOwnRoot } from '../../certificates/ca-checks.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import { kitFiles, memberFiles, memberFolder, pkiFolder } from '../../dir/layout.ts';
+import { readRotationStage } from '../../dir/rotation-stage.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { worksWithKey } from '../../plan/cipher-suites.ts';
+import { kitUsersOf, type Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command, renderCommand } from '../../util/errors/hints.ts';
+import type { Change } from './change.ts';
+import { manualChange, refusedChange } from './change.ts';
 
 /** With more names than this, the hint renews all certificates instead of listing the names. */
 const maxNamed = 10;

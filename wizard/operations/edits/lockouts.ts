@@ -2,23 +2,23 @@
 
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
-import { memberAltNames } from '../../artifacts/members.js';
-import { adoptedMembers } from '../../dir/adoption.js';
-import { memberFiles, memberFolder } from '../../dir/layout.js';
-import { readAppliedMember } from '../../dir/plan-store.js';
-import { listEntryOf } from '../../members/client/member-match.js';
-import type { Workspace } from '../../members/workspace.js';
-import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
-import type { Member } from '../../plan/plan.js';
-import { clientUrl } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { hasRun } from '../member-state/has-run.js';
-import type { LiveMembers } from '../member-state/live.js';
-import { observeLiveMembers } from '../member-state/live.js';
-import type { Change } from './change.js';
-import { automaticChange } from './change.js';
-import { findRefusedEdits, throwRefusals } from './refusals.js';
-import { listEditedTrust } from './trust.js';
+import { memberAltNames } from '../../artifacts/members.ts';
+import { adoptedMembers } from '../../dir/adoption.ts';
+import { memberFiles, memberFolder } from '../../dir/layout.ts';
+import { readAppliedMember } from '../../dir/plan-store.ts';
+import { listEntryOf } from '../../members/client/member-match.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import type { Member } from '../../plan/plan.ts';
+import { clientUrl } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { hasRun } from '../member-state/has-run.ts';
+import type { LiveMembers } from '../member-state/live.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
+import type { Change } from './change.ts';
+import { automaticChange } from './change.ts';
+import { findRefusedEdits, throwRefusals } from './refusals.ts';
+import { listEditedTrust } from './trust.ts';
 
 /**
  * Returns the names in the member's server certificate that the plan no longer has. If DIR lacks that certificate, only

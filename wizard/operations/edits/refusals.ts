@@ -2,24 +2,24 @@
 
 import { join } from 'node:path';
 import { listSubfolders } from '#pki';
-import { membersFolder } from '../../dir/layout.js';
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import type { ClusterIdentity } from '../../members/runtime/runtime.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import type { Workspace } from '../../members/workspace.js';
-import { openWorkspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { peerUrl } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import type { LiveMembers } from '../member-state/live.js';
-import { observeLiveMembers } from '../member-state/live.js';
-import { findMemberDifferences, unplannedMembersHint } from '../member-state/unplanned.js';
-import { findAccountChange } from './account.js';
-import type { Change } from './change.js';
-import { refusedChange } from './change.js';
-import { findUnpreparedMoves } from './moves.js';
-import { withWrittenIdentity } from './written-identity.js';
+import { membersFolder } from '../../dir/layout.ts';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import type { ClusterIdentity } from '../../members/runtime/runtime.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { peerUrl } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { LiveMembers } from '../member-state/live.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
+import { findMemberDifferences, unplannedMembersHint } from '../member-state/unplanned.ts';
+import { findAccountChange } from './account.ts';
+import type { Change } from './change.ts';
+import { refusedChange } from './change.ts';
+import { findUnpreparedMoves } from './moves.ts';
+import { withWrittenIdentity } from './written-identity.ts';
 
 const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 

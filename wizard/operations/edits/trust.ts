@@ -1,10 +1,10 @@
 // Finds the CAs that members stop trusting when the plan is applied.
 
 import { type Certificate, isRoot } from '#pki';
-import { hasKeyOf, listedCas, memberTrustOf, readInheritedRoots, readWrittenCas } from '../../dir/trusted-cas.js';
-import type { Workspace } from '../../members/workspace.js';
-import { escapeInvisible, formatNames } from '../../util/format.js';
-import { automaticChange, type Change } from './change.js';
+import { hasKeyOf, listedCas, memberTrustOf, readInheritedRoots, readWrittenCas } from '../../dir/trusted-cas.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { escapeInvisible, formatNames } from '../../util/format.ts';
+import { automaticChange, type Change } from './change.ts';
 
 const subject = 'CAs that members trust';
 

@@ -2,9 +2,9 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { memberFiles, memberFolder } from '../../dir/layout.js';
-import { readWrittenMember } from '../../members/runtime/written.js';
-import type { Plan } from '../../plan/plan.js';
+import { memberFiles, memberFolder } from '../../dir/layout.ts';
+import { readWrittenMember } from '../../members/runtime/written.ts';
+import type { Plan } from '../../plan/plan.ts';
 
 /** Returns the plan with the name, engine and run mode in the members' files. Undefined if DIR has none. */
 export async function withWrittenIdentity(plan: Plan, dir: string): Promise<Plan | undefined> {

@@ -3,11 +3,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { formatHexId } from '#cluster';
-import { withRootClient } from '../../members/client/client.js';
-import { requestList, surveyTimeoutMs } from '../../members/client/survey.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { successfulResults } from '../../util/concurrent.js';
+import { withRootClient } from '../../members/client/client.ts';
+import { requestList, surveyTimeoutMs } from '../../members/client/survey.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { successfulResults } from '../../util/concurrent.ts';
 
 /** What one member reports. A field is undefined if its request failed. */
 export interface MemberView {

@@ -2,17 +2,17 @@
 
 import { join } from 'node:path';
 import { daysLeft, type Finding, type KeyPairPaths, keyPairInspector, readCertificate } from '#pki';
-import type { InventoryEntry, Observation } from '../../certificates/due.js';
-import { needsRenewal } from '../../certificates/due.js';
-import { endpointOfUrl, fetchServed } from '../../certificates/inventory/served.js';
-import { unobserved } from '../../certificates/inventory/unobserved.js';
-import { issuedFolder, kitsFolder } from '../../dir/layout.js';
-import { trustBundlePath } from '../../dir/rotation-stage.js';
-import { responseTimeoutMs } from '../../members/client/health.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { HostInstallation } from '../upkeep/on-host/installation.js';
-import { certificatePaths } from '../upkeep/on-host/installation.js';
-import type { CertificateReport, MemberReport } from './report.js';
+import type { InventoryEntry, Observation } from '../../certificates/due.ts';
+import { needsRenewal } from '../../certificates/due.ts';
+import { endpointOfUrl, fetchServed } from '../../certificates/inventory/served.ts';
+import { unobserved } from '../../certificates/inventory/unobserved.ts';
+import { issuedFolder, kitsFolder } from '../../dir/layout.ts';
+import { trustBundlePath } from '../../dir/rotation-stage.ts';
+import { responseTimeoutMs } from '../../members/client/health.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { HostInstallation } from '../upkeep/on-host/installation.ts';
+import { certificatePaths } from '../upkeep/on-host/installation.ts';
+import type { CertificateReport, MemberReport } from './report.ts';
 
 /** Returns the name that a certificate has in the JSON output. */
 function reportName({ kind, name, where }: InventoryEntry): string {

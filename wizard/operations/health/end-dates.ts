@@ -1,15 +1,15 @@
 // Finds access that outlasts its end date, or that is about to.
 
-import type { AccessFacts } from '../../access/desired/facts.js';
-import { findOutdatedMembers } from '../../access/probes/end-dates.js';
-import { formatHolders, restartSteps } from '../../access/restarts/messages.js';
-import type { OwedRestarts } from '../../access/restarts/open-connections.js';
-import { closingTimeMs } from '../../access/unattended-restarts.js';
-import { findEndDateProcess } from '../../dir/process-records.js';
-import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import type { Workspace } from '../../members/workspace.js';
-import { enforcerOf } from '../../plan/enforcer.js';
-import { formatNames } from '../../util/format.js';
+import type { AccessFacts } from '../../access/desired/facts.ts';
+import { findOutdatedMembers } from '../../access/probes/end-dates.ts';
+import { formatHolders, restartSteps } from '../../access/restarts/messages.ts';
+import type { OwedRestarts } from '../../access/restarts/open-connections.ts';
+import { closingTimeMs } from '../../access/unattended-restarts.ts';
+import { findEndDateProcess } from '../../dir/process-records.ts';
+import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../../doctor/finding.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { enforcerOf } from '../../plan/enforcer.ts';
+import { formatNames } from '../../util/format.ts';
 
 /** With an error of these codes, `status` exits with 1. */
 export const isLateAccess = ({ code, severity }: DoctorFinding): boolean =>

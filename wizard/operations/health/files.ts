@@ -1,18 +1,18 @@
 // Compares the files in DIR with the plan.
 
 import { basename, join } from 'node:path';
-import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.js';
-import { filesBeforeDirMove } from '../../artifacts/own-paths.js';
-import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.js';
+import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.ts';
+import { filesBeforeDirMove } from '../../artifacts/own-paths.ts';
+import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.ts';
 import {
   applyLive,
   type DoctorFinding,
   doctorAdvisoryFinding,
   doctorInfoFinding,
   doctorWarningFinding,
-} from '../../doctor/finding.js';
-import type { Workspace } from '../../members/workspace.js';
-import { pluralize } from '../../util/format.js';
+} from '../../doctor/finding.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { pluralize } from '../../util/format.ts';
 
 export interface FileDrift {
   /** The steps that `quorate apply` would take, except those that are needed only because DIR was moved. */

@@ -1,11 +1,11 @@
 // Works out which backups the hosts have, from their upkeep reports and from which members respond. Pure.
 
 import { posix } from 'node:path';
-import { confirmed, type Outcome, unverified } from '../../access/probes/verification.js';
-import { snapshotName } from '../../members/client/snapshot-save.js';
-import { lastBackupTime, type UpkeepReport } from '../../members/client/upkeep-reports.js';
-import type { HostUpkeepSettings } from '../../members/runtime/host-upkeep.js';
-import type { MemberReport, StatusReport } from './report.js';
+import { confirmed, type Outcome, unverified } from '../../access/probes/verification.ts';
+import { snapshotName } from '../../members/client/snapshot-save.ts';
+import { lastBackupTime, type UpkeepReport } from '../../members/client/upkeep-reports.ts';
+import type { HostUpkeepSettings } from '../../members/runtime/host-upkeep.ts';
+import type { MemberReport, StatusReport } from './report.ts';
 
 type BackupSettings = Pick<HostUpkeepSettings['backups'], 'folder' | 'command'>;
 

@@ -2,14 +2,14 @@
 
 import type { MemberStatus } from '#cluster';
 import { connectionFailureOf, type EtcdClient, formatHexId } from '#cluster';
-import { reasonOfFailure } from '../../access/probes/members.js';
-import { alarmKinds } from '../../members/client/maintenance.js';
-import { isLeader, isReachable, requestStatus } from '../../members/client/survey.js';
-import { upCommandLine } from '../../members/runtime/hints.js';
-import type { Workspace } from '../../members/workspace.js';
-import { compareMemberViews } from './agreement.js';
-import type { MemberReport } from './report.js';
-import { hasStatus, isServing, isWell } from './report.js';
+import { reasonOfFailure } from '../../access/probes/members.ts';
+import { alarmKinds } from '../../members/client/maintenance.ts';
+import { isLeader, isReachable, requestStatus } from '../../members/client/survey.ts';
+import { upCommandLine } from '../../members/runtime/hints.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { compareMemberViews } from './agreement.ts';
+import type { MemberReport } from './report.ts';
+import { hasStatus, isServing, isWell } from './report.ts';
 
 function stateOf(status: MemberStatus): MemberReport['state'] {
   if (status.learner) return 'learner';

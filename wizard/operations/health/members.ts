@@ -1,6 +1,6 @@
 // Problems of members and their hosts. Pure.
 
-import { availabilityFindings } from '../../doctor/availability.js';
+import { availabilityFindings } from '../../doctor/availability.ts';
 import {
   applyLive,
   type DoctorFinding,
@@ -8,14 +8,14 @@ import {
   doctorErrorFinding,
   doctorInfoFinding,
   doctorWarningFinding,
-} from '../../doctor/finding.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { isFilesOnly, type Plan } from '../../plan/plan.js';
-import { type Hint, type NextStep, renderCommand } from '../../util/errors/hints.js';
-import { unplannedMembersHint } from '../member-state/unplanned.js';
-import { type Health, ifReadable } from './health.js';
-import type { MemberReport } from './report.js';
-import { hasStatus, isServing } from './report.js';
+} from '../../doctor/finding.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { isFilesOnly, type Plan } from '../../plan/plan.ts';
+import { type Hint, type NextStep, renderCommand } from '../../util/errors/hints.ts';
+import { unplannedMembersHint } from '../member-state/unplanned.ts';
+import { type Health, ifReadable } from './health.ts';
+import type { MemberReport } from './report.ts';
+import { hasStatus, isServing } from './report.ts';
 
 const recover: Hint = [{ command: ['recover'] }];
 const start: readonly NextStep[] = [{ command: ['up', '--detach'] }];

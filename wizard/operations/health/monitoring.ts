@@ -21,25 +21,25 @@ import {
   prometheusConfiguration,
   renderDashboard,
 } from '#templates';
-import type { ExportedFile } from '../../certificates/export/formats.js';
-import { refuseProtected, writeExport } from '../../certificates/export/write.js';
-import { issueAdHocCertificate } from '../../certificates/issue-one.js';
-import { type ManagedCertificate, readManagedCertificates } from '../../certificates/managed.js';
-import { renewManagedCertificates } from '../../certificates/renew.js';
-import { parseIssueArguments } from '../../certificates/single-request.js';
-import { openDirAuthority } from '../../dir/authority.js';
-import { readKnownChains } from '../../dir/authority-history.js';
-import { issuedFolder, kitFiles } from '../../dir/layout.js';
-import { withDirOwnership } from '../../dir/ownership.js';
-import { refuseGitPaths } from '../../dir/secret-outputs.js';
-import type { Session } from '../../dir/session.js';
-import { commonLayout } from '../../members/runtime/host-layout.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { urlHost } from '../../plan/address.js';
-import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command, renderHint, withDir } from '../../util/errors/hints.js';
-import { startPortalHint } from './services.js';
+import type { ExportedFile } from '../../certificates/export/formats.ts';
+import { refuseProtected, writeExport } from '../../certificates/export/write.ts';
+import { issueAdHocCertificate } from '../../certificates/issue-one.ts';
+import { type ManagedCertificate, readManagedCertificates } from '../../certificates/managed.ts';
+import { renewManagedCertificates } from '../../certificates/renew.ts';
+import { parseIssueArguments } from '../../certificates/single-request.ts';
+import { openDirAuthority } from '../../dir/authority.ts';
+import { readKnownChains } from '../../dir/authority-history.ts';
+import { issuedFolder, kitFiles } from '../../dir/layout.ts';
+import { withDirOwnership } from '../../dir/ownership.ts';
+import { refuseGitPaths } from '../../dir/secret-outputs.ts';
+import type { Session } from '../../dir/session.ts';
+import { commonLayout } from '../../members/runtime/host-layout.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { urlHost } from '../../plan/address.ts';
+import { backupSettings, clientUrl, hasHostUpkeep, type Plan, portalUrl, rootUserAndRole } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command, renderHint, withDir } from '../../util/errors/hints.ts';
+import { startPortalHint } from './services.ts';
 
 // Files for Prometheus and Grafana.
 

@@ -1,16 +1,16 @@
 // Reports an outdated Node.js in the releases on servers, which the servers' own updates do not cover. Pure.
 
-import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.js';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorInfoFinding } from '../../doctor/finding.ts';
 import {
   defaultNodeVersion,
   describeUnpatchedNode,
   isKnownPatchedNode,
-} from '../../members/packaging/node-versions.js';
-import { installerHint } from '../../members/runtime/installer-hints.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { isFilesOnly } from '../../plan/plan.js';
-import { command, type Hint } from '../../util/errors/hints.js';
-import { type Health, ifReadable } from './health.js';
+} from '../../members/packaging/node-versions.ts';
+import { installerHint } from '../../members/runtime/installer-hints.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { isFilesOnly } from '../../plan/plan.ts';
+import { command, type Hint } from '../../util/errors/hints.ts';
+import { type Health, ifReadable } from './health.ts';
 
 /**
  * Explains how to replace the members' release. Returns undefined if the members do not run from one.

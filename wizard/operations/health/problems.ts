@@ -1,8 +1,8 @@
 // Builds the list of problems that `status`, `doctor` and the menu all show. Pure.
 
 import { join } from 'node:path';
-import { needsRenewal } from '../../certificates/due.js';
-import { revokedServerFindings, withExpiryFindings } from '../../doctor/expiry.js';
+import { needsRenewal } from '../../certificates/due.ts';
+import { revokedServerFindings, withExpiryFindings } from '../../doctor/expiry.ts';
 import {
   type DoctorCode,
   type DoctorFinding,
@@ -10,19 +10,19 @@ import {
   doctorAdvisoryFinding,
   doctorErrorFinding,
   findingKey,
-} from '../../doctor/finding.js';
-import { rotationFindings } from '../../doctor/rotation.js';
-import { accessProblems } from './access.js';
-import { editProblems, pendingEditProblems, withEditHints } from './edits.js';
-import { fileProblems } from './files.js';
-import { type Health, ifReadable } from './health.js';
-import { hostProblems, memberProblems } from './members.js';
-import { nodeVersionProblems } from './node-versions.js';
-import { requestFindings } from './requests.js';
-import { revocationProblems } from './revocations.js';
-import { serviceFindings } from './services.js';
-import { upkeepProblems } from './upkeep.js';
-import { versionProblems } from './versions.js';
+} from '../../doctor/finding.ts';
+import { rotationFindings } from '../../doctor/rotation.ts';
+import { accessProblems } from './access.ts';
+import { editProblems, pendingEditProblems, withEditHints } from './edits.ts';
+import { fileProblems } from './files.ts';
+import { type Health, ifReadable } from './health.ts';
+import { hostProblems, memberProblems } from './members.ts';
+import { nodeVersionProblems } from './node-versions.ts';
+import { requestFindings } from './requests.ts';
+import { revocationProblems } from './revocations.ts';
+import { serviceFindings } from './services.ts';
+import { upkeepProblems } from './upkeep.ts';
+import { versionProblems } from './versions.ts';
 
 /** Returns all findings: errors first, then warnings, then notes. */
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {

@@ -1,12 +1,12 @@
 // The state of members and certificates, as `status --json` prints it.
 
 import type { ConnectionFailure, RaisedAlarm } from '#cluster';
-import type { Outcome } from '../../access/probes/verification.js';
-import type { InventoryEntry } from '../../certificates/due.js';
-import { dueTime, parseValidity } from '../../certificates/due.js';
-import type { StopReason } from '../../members/runtime/runtime.js';
-import type { EngineName } from '../../plan/plan.js';
-import { pluralize } from '../../util/format.js';
+import type { Outcome } from '../../access/probes/verification.ts';
+import type { InventoryEntry } from '../../certificates/due.ts';
+import { dueTime, parseValidity } from '../../certificates/due.ts';
+import type { StopReason } from '../../members/runtime/runtime.ts';
+import type { EngineName } from '../../plan/plan.ts';
+import { pluralize } from '../../util/format.ts';
 
 export interface MemberReport {
   readonly name: string;

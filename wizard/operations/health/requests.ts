@@ -1,11 +1,11 @@
 // Reports the access requests and keys that are waiting for an administrator's approval.
 
-import { openHistoryFile } from '../../access/history/file.js';
-import { readWaitingRequests } from '../../access/records/decisions.js';
-import { hasPortal, withPortalRecords } from '../../access/records/synchronize.js';
-import { type DoctorFinding, doctorInfoFinding } from '../../doctor/finding.js';
-import type { Plan } from '../../plan/plan.js';
-import { formatTimestamp, pluralize } from '../../util/format.js';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { readWaitingRequests } from '../../access/records/decisions.ts';
+import { hasPortal, withPortalRecords } from '../../access/records/synchronize.ts';
+import { type DoctorFinding, doctorInfoFinding } from '../../doctor/finding.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { formatTimestamp, pluralize } from '../../util/format.ts';
 
 export interface WaitingRequest {
   readonly name: string;

@@ -1,8 +1,8 @@
 // Revocations that a member does not enforce. Pure.
 
-import { summarizeVerifications, type Verification } from '../../access/probes/verification.js';
-import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding } from '../../doctor/finding.js';
-import { type Health, ifReadable } from './health.js';
+import { summarizeVerifications, type Verification } from '../../access/probes/verification.ts';
+import { type DoctorFinding, doctorAdvisoryFinding, doctorErrorFinding } from '../../doctor/finding.ts';
+import { type Health, ifReadable } from './health.ts';
 
 const code = 'revocation-not-enforced';
 

@@ -1,18 +1,18 @@
 // Checks the services that have to run besides the members: certificate renewal and the portal.
 
 import { PkiError } from '#pki';
-import { askPortal, isPortalRunning } from '../../access/records/synchronize.js';
-import type { Session } from '../../dir/session.js';
-import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.js';
-import { installerHint } from '../../members/runtime/installer-hints.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import type { Plan } from '../../plan/plan.js';
-import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command, type Hint } from '../../util/errors/hints.js';
-import { portalPlacementAdvice } from '../portal/placement.js';
-import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
+import { askPortal, isPortalRunning } from '../../access/records/synchronize.ts';
+import type { Session } from '../../dir/session.ts';
+import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.ts';
+import { installerHint } from '../../members/runtime/installer-hints.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command, type Hint } from '../../util/errors/hints.ts';
+import { portalPlacementAdvice } from '../portal/placement.ts';
+import { findRenewalGap, firstExpiryDay } from '../timer/renewal.ts';
 
 export interface ServiceStatus {
   /**

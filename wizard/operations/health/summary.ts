@@ -1,13 +1,13 @@
-import { computeDrift } from '../../access/drift.js';
-import type { UserOrRoleChange } from '../../access/preview.js';
-import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.js';
-import type { HostInstallation } from '../upkeep/on-host/installation.js';
-import type { Health } from './health.js';
-import { availabilityProblems } from './members.js';
-import { findProblems } from './problems.js';
-import { formatDaysLeft, isRenewalDue, type StatusReport } from './report.js';
-import type { ServiceStatus } from './services.js';
-import { hostUpkeepProblems } from './upkeep.js';
+import { computeDrift } from '../../access/drift.ts';
+import type { UserOrRoleChange } from '../../access/preview.ts';
+import { type DoctorFinding, dedupeAndSortFindings, doctorAdvisoryFinding } from '../../doctor/finding.ts';
+import type { HostInstallation } from '../upkeep/on-host/installation.ts';
+import type { Health } from './health.ts';
+import { availabilityProblems } from './members.ts';
+import { findProblems } from './problems.ts';
+import { formatDaysLeft, isRenewalDue, type StatusReport } from './report.ts';
+import type { ServiceStatus } from './services.ts';
+import { hostUpkeepProblems } from './upkeep.ts';
 
 /** What `quorate status` shows, in every format. */
 export interface HealthSummary

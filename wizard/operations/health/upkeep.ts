@@ -1,14 +1,14 @@
 // Reports backups and other upkeep tasks that fail or no longer run. Pure.
 
 import { basename } from 'node:path';
-import { upkeepFiles } from '../../dir/layout.js';
-import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import { commonLayout } from '../../members/runtime/host-layout.js';
-import { backupSettings } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { escapeInvisible, pluralize } from '../../util/format.js';
-import { type Health, ifReadable } from './health.js';
-import type { CertificateReport, HostBackupReport, StatusReport } from './report.js';
+import { upkeepFiles } from '../../dir/layout.ts';
+import { type DoctorFinding, doctorInfoFinding, doctorWarningFinding } from '../../doctor/finding.ts';
+import { commonLayout } from '../../members/runtime/host-layout.ts';
+import { backupSettings } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { escapeInvisible, pluralize } from '../../util/format.ts';
+import { type Health, ifReadable } from './health.ts';
+import type { CertificateReport, HostBackupReport, StatusReport } from './report.ts';
 
 const hourMs = 3_600_000;
 

@@ -1,8 +1,8 @@
 // Reports the problems of etcd's versions. Pure.
 
-import { applyLive, type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../../doctor/finding.js';
-import { unfinishedByHand, type VersionProblem } from '../../members/engine/version-comparison.js';
-import type { Health } from './health.js';
+import { applyLive, type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../../doctor/finding.ts';
+import { unfinishedByHand, type VersionProblem } from '../../members/engine/version-comparison.ts';
+import type { Health } from './health.ts';
 
 function toFinding({ kind, where, what, hint, isSolved }: VersionProblem, { manager }: Health): DoctorFinding {
   const next = isSolved ? applyLive : hint;

@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { changeTimeOf, listFolder } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import type { ControlPlaneCopy } from '../../dir/control-plane.js';
+import type { ControlPlaneCopy } from '../../dir/control-plane.ts';
 import {
   controlPlaneCopies,
   controlPlaneFolder,
   currentControlPlaneCopy,
   manualCopyHost,
   outdatedControlPlaneHosts,
-} from '../../dir/control-plane.js';
-import { kubeadmFolder, manifestFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { leaveStep } from '../../util/errors/work.js';
+} from '../../dir/control-plane.ts';
+import { kubeadmFolder, manifestFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { leaveStep } from '../../util/errors/work.ts';
 
 export function copyToControlPlaneHint(plan: Plan, dir: string): string {
   const folder = controlPlaneFolder(plan);
@@ -37,14 +37,14 @@ export async function uploadToControlPlane(workspace: Workspace, hosts: readonly
       report,
       `${hosts.join(', ')}: the API server's new files are not on the hosts yet: ${command('kubeadm --yes')}`,
     );
-  const { deliverToControlPlane } = await import('./control-plane.js');
+  const { deliverToControlPlane } = await import('./control-plane.ts');
   const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, hosts);
   if (updated.length > 0) report.say(`uploaded the API server's certificate to ${updated.join(', ')}`);
   if (withNewCa.length > 0)
     report.say(
       `restart the API servers of ${withNewCa.join(', ')} one at a time, because they read the CA only at startup:\n  ${restartApiServerHint}`,
     );
-  if (failures.length > 0) throw (await import('../../members/runtime/ssh/connect.js')).unusableHostsError(failures);
+  if (failures.length > 0) throw (await import('../../members/runtime/ssh/connect.ts')).unusableHostsError(failures);
 }
 
 interface BundleState {

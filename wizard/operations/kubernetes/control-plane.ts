@@ -8,18 +8,18 @@ import {
   controlPlaneFolder,
   recordControlPlaneCopy,
   updateKubeadmFiles,
-} from '../../dir/control-plane.js';
-import { kubeadmFolder } from '../../dir/layout.js';
-import type { Session } from '../../dir/session.js';
-import { asHostError } from '../../members/runtime/ssh/connect.js';
-import { openRootShell, readHostFiles, writeHostFiles } from '../../members/runtime/ssh/root-shell.js';
-import type { Workspace } from '../../members/workspace.js';
-import { reopenWorkspace } from '../../members/workspace.js';
-import { apiServerUser } from '../../plan/applications.js';
-import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { addUsers } from '../users/add.js';
-import type { WrittenDecision } from '../users/commit.js';
+} from '../../dir/control-plane.ts';
+import { kubeadmFolder } from '../../dir/layout.ts';
+import type { Session } from '../../dir/session.ts';
+import { asHostError } from '../../members/runtime/ssh/connect.ts';
+import { openRootShell, readHostFiles, writeHostFiles } from '../../members/runtime/ssh/root-shell.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { reopenWorkspace } from '../../members/workspace.ts';
+import { apiServerUser } from '../../plan/applications.ts';
+import { clientUrl, type Plan, rootUserAndRole } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { addUsers } from '../users/add.ts';
+import type { WrittenDecision } from '../users/commit.ts';
 
 interface ControlPlane {
   readonly plan: Plan;

@@ -12,16 +12,16 @@ import {
   publicMode,
   resolveProfile,
 } from '#pki';
-import { requireCa } from '../../artifacts/missing-ca.js';
-import { readKubeadmFiles } from '../../certificates/inventory/foreign.js';
-import { fetchServedCertificates } from '../../certificates/inventory/served.js';
-import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.js';
-import { withDirAuthority } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { openRootShell, writeHostFiles } from '../../members/runtime/ssh/root-shell.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { requireCa } from '../../artifacts/missing-ca.ts';
+import { readKubeadmFiles } from '../../certificates/inventory/foreign.ts';
+import { fetchServedCertificates } from '../../certificates/inventory/served.ts';
+import { kubeadmProfiles } from '../../certificates/kubeadm-profiles.ts';
+import { withDirAuthority } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { openRootShell, writeHostFiles } from '../../members/runtime/ssh/root-shell.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 export interface RenewedHostCertificate {
   /** The certificate's name, in the form `MEMBER/PROFILE`. */

@@ -1,34 +1,34 @@
-import { applyAccessAtStart } from '../../access/at-start.js';
-import { updatePathsAfterDirMove } from '../../artifacts/own-paths.js';
-import { withLock } from '../../dir/lock.js';
-import { readMemberPid, requireLocalPids } from '../../dir/pid-files.js';
-import type { Session } from '../../dir/session.js';
-import { isReplacingData } from '../../dir/staged-data.js';
-import { alarmKinds } from '../../members/client/maintenance.js';
-import { deferredLines } from '../../members/rollout/describe.js';
-import type { RolloutRequest } from '../../members/runtime/driver.js';
-import { movesFromLostAddress, planWithCurrentAddresses } from '../../members/runtime/local/addresses.js';
-import { findStartupFaults, isSelected, type UpOptions } from '../../members/runtime/local/checks.js';
-import { LocalDriver } from '../../members/runtime/local/driver.js';
-import { rememberMembers, wasMember } from '../../members/runtime/local/known-members.js';
-import { lostAddressFault } from '../../members/runtime/local/lost-address.js';
-import { finishInterruptedStops, type StartedMember, stopMembers } from '../../members/runtime/local/member-process.js';
-import { checkNewLocalCluster } from '../../members/runtime/local/new-cluster.js';
-import { waitUntilReady } from '../../members/runtime/local/ready.js';
-import type { MemberFault } from '../../members/runtime/runtime.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { type Member, type Plan, quorumSize } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { resumeHint, WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { beginWork } from '../../util/errors/work.js';
-import { findAddedMembers, withoutMembers } from '../member-state/added.js';
-import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.js';
-import type { Alarms } from '../start/alarms.js';
-import { checkTlsFilesBeforeStart } from '../start/check-files.js';
-import { joinAddedMembers, prepareAddedMembers } from '../start/join.js';
-import { withdrawBeforeStart } from './withdrawals.js';
+import { applyAccessAtStart } from '../../access/at-start.ts';
+import { updatePathsAfterDirMove } from '../../artifacts/own-paths.ts';
+import { withLock } from '../../dir/lock.ts';
+import { readMemberPid, requireLocalPids } from '../../dir/pid-files.ts';
+import type { Session } from '../../dir/session.ts';
+import { isReplacingData } from '../../dir/staged-data.ts';
+import { alarmKinds } from '../../members/client/maintenance.ts';
+import { deferredLines } from '../../members/rollout/describe.ts';
+import type { RolloutRequest } from '../../members/runtime/driver.ts';
+import { movesFromLostAddress, planWithCurrentAddresses } from '../../members/runtime/local/addresses.ts';
+import { findStartupFaults, isSelected, type UpOptions } from '../../members/runtime/local/checks.ts';
+import { LocalDriver } from '../../members/runtime/local/driver.ts';
+import { rememberMembers, wasMember } from '../../members/runtime/local/known-members.ts';
+import { lostAddressFault } from '../../members/runtime/local/lost-address.ts';
+import { finishInterruptedStops, type StartedMember, stopMembers } from '../../members/runtime/local/member-process.ts';
+import { checkNewLocalCluster } from '../../members/runtime/local/new-cluster.ts';
+import { waitUntilReady } from '../../members/runtime/local/ready.ts';
+import type { MemberFault } from '../../members/runtime/runtime.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { type Member, type Plan, quorumSize } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { resumeHint, WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { findAddedMembers, withoutMembers } from '../member-state/added.ts';
+import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.ts';
+import type { Alarms } from '../start/alarms.ts';
+import { checkTlsFilesBeforeStart } from '../start/check-files.ts';
+import { joinAddedMembers, prepareAddedMembers } from '../start/join.ts';
+import { withdrawBeforeStart } from './withdrawals.ts';
 
 export interface StartupResult {
   /** The members that this call started and that are still running. */
@@ -187,7 +187,7 @@ async function restartChanged(options: UpOptions & Session, faults: readonly Mem
     followsOlderEtcd: versionChanges === 'all',
   };
   const driver = new LocalDriver(options, plan, request);
-  const { deferred } = await (await import('../../members/rollout/rollout.js')).rollOut(
+  const { deferred } = await (await import('../../members/rollout/rollout.ts')).rollOut(
     openWorkspace(options, plan),
     request,
     {

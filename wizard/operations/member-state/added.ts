@@ -1,16 +1,16 @@
 // Members that were added to the plan of a cluster that exists already.
 
-import { recordJoinedMembers, withJoinedMembers } from '../../dir/joined-members.js';
-import { isReplacingData } from '../../dir/staged-data.js';
-import { matchMembers } from '../../members/client/member-match.js';
-import { hasMemberTree } from '../../members/runtime/written.js';
-import type { Workspace } from '../../members/workspace.js';
-import { openWorkspace } from '../../members/workspace.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { command } from '../../util/errors/hints.js';
-import type { LiveMembers } from './live.js';
-import { observeLiveMembers } from './live.js';
+import { recordJoinedMembers, withJoinedMembers } from '../../dir/joined-members.ts';
+import { isReplacingData } from '../../dir/staged-data.ts';
+import { matchMembers } from '../../members/client/member-match.ts';
+import { hasMemberTree } from '../../members/runtime/written.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { LiveMembers } from './live.ts';
+import { observeLiveMembers } from './live.ts';
 
 /**
  * Finds the members that have to join the existing cluster. If they were started like the first members, they would

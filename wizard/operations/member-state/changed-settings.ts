@@ -1,9 +1,9 @@
 // Compares a member's planned settings with its current settings.
 
 import type { Variables } from '#templates';
-import { readWrittenMember } from '../../members/runtime/written.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
+import { readWrittenMember } from '../../members/runtime/written.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
 
 /** Variables that matter only at a member's first start. */
 const firstStartVariables = /^ETCD_(INITIAL_CLUSTER|FORCE_NEW_CLUSTER$)/;

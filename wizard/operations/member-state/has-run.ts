@@ -1,7 +1,7 @@
-import { isRunRecorded } from '../../dir/has-run.js';
-import { findWrittenInstallers } from '../../members/runtime/written-installers.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isAnyReachable, type LiveMembers } from './live.js';
+import { isRunRecorded } from '../../dir/has-run.ts';
+import { findWrittenInstallers } from '../../members/runtime/written-installers.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isAnyReachable, type LiveMembers } from './live.ts';
 
 /** Whether DIR records that the cluster has run, in which case a lack of responses means an outage. */
 export const hasRun = async ({ dir, runtime }: Workspace): Promise<boolean> =>

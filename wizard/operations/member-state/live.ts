@@ -1,7 +1,7 @@
 // Asks each member of the plan which cluster it is in.
 
 import type { MemberInfo } from '#cluster';
-import { readAppliedMember } from '../../dir/plan-store.js';
+import { readAppliedMember } from '../../dir/plan-store.ts';
 import {
   clusterListOf,
   hasResponded,
@@ -10,13 +10,13 @@ import {
   type RespondingMember,
   serves,
   surveyMember,
-} from '../../members/client/survey.js';
-import { allowTunnels } from '../../members/runtime/runtimes.js';
-import { openWorkspace, type Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { clientUrl } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
+} from '../../members/client/survey.ts';
+import { allowTunnels } from '../../members/runtime/runtimes.ts';
+import { openWorkspace, type Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { clientUrl } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** A member's response, or the reason why no request could be sent. */
 type MemberOutcome = MemberResponse | { readonly member: Member; readonly error: WizardError };

@@ -5,14 +5,14 @@ import { hash } from 'node:crypto';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import type { ApplyStep } from '../../artifacts/apply.js';
-import { manifestFolder, memberFiles } from '../../dir/layout.js';
-import { StateSection } from '../../dir/state.js';
-import type { RuntimeFile } from '../../members/runtime/runtime-file.js';
-import { stripComments, stripInitialCluster, stripVolumeClaims } from '../../members/runtime/settings-text.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Member, serviceName } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
+import type { ApplyStep } from '../../artifacts/apply.ts';
+import { manifestFolder, memberFiles } from '../../dir/layout.ts';
+import { StateSection } from '../../dir/state.ts';
+import type { RuntimeFile } from '../../members/runtime/runtime-file.ts';
+import { stripComments, stripInitialCluster, stripVolumeClaims } from '../../members/runtime/settings-text.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Member, serviceName } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
 
 /** When each member's settings in DIR last changed, in Unix seconds. */
 const changeTimes = new StateSection('settingsChangedAt', z.record(z.string(), z.number()));

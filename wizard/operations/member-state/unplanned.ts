@@ -1,15 +1,15 @@
 // Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
 
 import type { EtcdClient, MemberInfo } from '#cluster';
-import { acceptsConnections } from '../../members/client/health.js';
-import { matchMembers } from '../../members/client/member-match.js';
-import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../members/client/survey.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { hostOfUrl, httpsPortOf } from '../../plan/address.js';
-import type { Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { acceptsConnections } from '../../members/client/health.ts';
+import { matchMembers } from '../../members/client/member-match.ts';
+import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../members/client/survey.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { hostOfUrl, httpsPortOf } from '../../plan/address.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 export interface MemberDifferences {
   /** The members of the cluster that the plan lacks, except those that never started. */

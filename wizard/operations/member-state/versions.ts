@@ -1,7 +1,7 @@
-import type { RespondingMember } from '../../members/client/survey.js';
-import { compareVersions, type VersionComparison } from '../../members/engine/version-comparison.js';
-import { gatherVersions, type InstalledVersions } from '../../members/runtime/member-versions.js';
-import type { Workspace } from '../../members/workspace.js';
+import type { RespondingMember } from '../../members/client/survey.ts';
+import { compareVersions, type VersionComparison } from '../../members/engine/version-comparison.ts';
+import { gatherVersions, type InstalledVersions } from '../../members/runtime/member-versions.ts';
+import type { Workspace } from '../../members/workspace.ts';
 
 /** A report does not wait longer for logins, because a firewall may drop them. */
 const loginTimeoutMs = 5_000;

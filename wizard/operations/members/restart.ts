@@ -1,19 +1,19 @@
 // `quorate restart`: a rolling restart that applies no edit of the plan.
 
 import { pathExists } from '#pki';
-import { restartRecord } from '../../dir/pid-files.js';
-import type { ObservedState } from '../../members/rollout/model.js';
-import { observeCluster } from '../../members/rollout/observe.js';
-import { canRestart, hasQuorum } from '../../members/rollout/quorum.js';
-import { type PlannedRollout, rollOut, startsMember } from '../../members/rollout/rollout.js';
-import type { ChangeScope, MinorChange } from '../../members/runtime/driver.js';
-import { votersForRestart } from '../../members/runtime/restart-quorum.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Member, quorumSize } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames, pluralize } from '../../util/format.js';
-import { withdrawBeforeStart } from '../local/withdrawals.js';
+import { restartRecord } from '../../dir/pid-files.ts';
+import type { ObservedState } from '../../members/rollout/model.ts';
+import { observeCluster } from '../../members/rollout/observe.ts';
+import { canRestart, hasQuorum } from '../../members/rollout/quorum.ts';
+import { type PlannedRollout, rollOut, startsMember } from '../../members/rollout/rollout.ts';
+import type { ChangeScope, MinorChange } from '../../members/runtime/driver.ts';
+import { votersForRestart } from '../../members/runtime/restart-quorum.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Member, quorumSize } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames, pluralize } from '../../util/format.ts';
+import { withdrawBeforeStart } from '../local/withdrawals.ts';
 
 /**
  * The only scope that a restart applies. Renewed certificates and revocations reach the members, as with any command.

@@ -2,16 +2,16 @@
 
 import { join } from 'node:path';
 import { type Ledger, type LedgerEntry, readCertificate, stateOf } from '#pki';
-import { expectRejection } from '../../access/probes/revocations.js';
-import { hostAdminUri } from '../../artifacts/members.js';
-import { revokeInAllCas } from '../../certificates/revoking.js';
-import { readSparedSerials } from '../../dir/abandoned-hosts.js';
-import { portalFiles, portalFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isFilesOnly, rootUserAndRole } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { leaveStep } from '../../util/errors/work.js';
-import { manualPath } from '../../version.js';
+import { expectRejection } from '../../access/probes/revocations.ts';
+import { hostAdminUri } from '../../artifacts/members.ts';
+import { revokeInAllCas } from '../../certificates/revoking.ts';
+import { readSparedSerials } from '../../dir/abandoned-hosts.ts';
+import { portalFiles, portalFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isFilesOnly, rootUserAndRole } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { leaveStep } from '../../util/errors/work.ts';
+import { manualPath } from '../../version.ts';
 
 function validCertificates(ledger: Ledger, name: string, now: Date): readonly LedgerEntry[] {
   const profiles = ['server', 'peer'];

@@ -2,8 +2,8 @@
 
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findStateFiles } from '../../dir/migrations/state-files.js';
-import { updateState } from '../../dir/state.js';
+import { findStateFiles } from '../../dir/migrations/state-files.ts';
+import { updateState } from '../../dir/state.ts';
 
 /** Writes state.json before it deletes the separate files, so the next call completes an interrupted one. */
 export async function migrateDir(dir: string): Promise<void> {

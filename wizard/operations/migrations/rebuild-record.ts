@@ -2,9 +2,9 @@
 // recovery puts them back.
 
 import * as z from 'zod';
-import { StateSection } from '../../dir/state.js';
-import type { Plan } from '../../plan/plan.js';
-import { memberSchema } from '../../plan/schema.js';
+import { StateSection } from '../../dir/state.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { memberSchema } from '../../plan/schema.ts';
 
 const rebuildSchema = z.object({
   survivor: z.string(),

@@ -1,9 +1,9 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { portalFiles } from '../../dir/layout.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { portalUrl } from '../../plan/plan.js';
+import { portalFiles } from '../../dir/layout.ts';
+import type { PortalSettings } from '../../plan/plan.ts';
+import { portalUrl } from '../../plan/plan.ts';
 
 /** The portal's address, and the hashes with which a client verifies it. */
 export interface PortalEndpoint {

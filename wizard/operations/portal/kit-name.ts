@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { clusterNameRule } from '../../plan/rules.js';
+import { clusterNameRule } from '../../plan/rules.ts';
 
 /**
  * A short hash for the name of a kit's folder. It distinguishes clusters with the same name, such as the default name,

@@ -1,11 +1,11 @@
 // Detects a plan in which the portal would run on this machine, although `portal.host` names another.
 
-import { resolveHost } from '../../members/runtime/ssh/survey.js';
-import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
-import { canonicalHost } from '../../plan/address.js';
-import type { Plan } from '../../plan/plan.js';
-import { canRunPortal } from '../../plan/portal-check.js';
-import { command } from '../../util/errors/hints.js';
+import { resolveHost } from '../../members/runtime/ssh/survey.ts';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
+import { canonicalHost } from '../../plan/address.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { canRunPortal } from '../../plan/portal-check.ts';
+import { command } from '../../util/errors/hints.ts';
 
 /** Advice for a plan whose `portal.host` is the host of a remote member, but which lacks `portal.member`. */
 export async function portalPlacementAdvice({ cluster, members, portal }: Plan): Promise<string | undefined> {

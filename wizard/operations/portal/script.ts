@@ -1,8 +1,8 @@
 // Command lines and scripts for machines with curl and openssl, but without quorate.
 
 import { quoteShell, quoteShellIfNeeded, templateFile } from '#templates';
-import type { PortalAddress } from './contact.js';
-import { kitFolderSuffix } from './kit-name.js';
+import type { PortalAddress } from './contact.ts';
+import { kitFolderSuffix } from './kit-name.ts';
 
 const curlPin = ({ pin }: Pick<PortalAddress, 'pin'>): string =>
   pin === undefined ? '' : `sha256//${Buffer.from(pin, 'base64url').toString('base64')}`;

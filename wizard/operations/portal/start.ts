@@ -1,17 +1,17 @@
 // Starts the portal, either in the background on this machine or on a member's host.
 
-import { isPortalRunning } from '../../access/records/synchronize.js';
-import { withLock } from '../../dir/lock.js';
-import type { Session } from '../../dir/session.js';
-import { rolloutLines } from '../../members/rollout/describe.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { PortalSettings } from '../../plan/plan.js';
-import { portalUrl } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { startPortalUnit } from '../deploy/hosts.js';
-import { findRenewalGap, firstExpiryDay } from '../timer/renewal.js';
-import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.js';
+import { isPortalRunning } from '../../access/records/synchronize.ts';
+import { withLock } from '../../dir/lock.ts';
+import type { Session } from '../../dir/session.ts';
+import { rolloutLines } from '../../members/rollout/describe.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { PortalSettings } from '../../plan/plan.ts';
+import { portalUrl } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { startPortalUnit } from '../deploy/hosts.ts';
+import { findRenewalGap, firstExpiryDay } from '../timer/renewal.ts';
+import { hadBackgroundPortal, startBackgroundPortal, waitForPortal } from './background.ts';
 
 /**
  * Starts the installed portal's unit, which may have been stopped or have failed.
@@ -36,7 +36,7 @@ export async function startPortalOnHost(workspace: Workspace): Promise<void> {
  */
 async function deployPortal(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
-  const { deploy } = await import('../deploy/deploy.js');
+  const { deploy } = await import('../deploy/deploy.ts');
   const { error } = await deploy(workspace, {
     members: plan.members.filter(({ name }) => name === plan.portal?.member),
     async review(rollout) {

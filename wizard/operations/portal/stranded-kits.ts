@@ -1,10 +1,10 @@
-import { findExistingPortalFolder } from '../../access/records/existing-portal.js';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { readPortalFile } from '../../artifacts/portal.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hostOfUrl, isLoopback } from '../../plan/address.js';
-import { type Plan, type PortalSettings, portalUrl } from '../../plan/plan.js';
-import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.js';
+import { findExistingPortalFolder } from '../../access/records/existing-portal.ts';
+import { synchronizePortal } from '../../access/records/synchronize.ts';
+import { readPortalFile } from '../../artifacts/portal.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hostOfUrl, isLoopback } from '../../plan/address.ts';
+import { type Plan, type PortalSettings, portalUrl } from '../../plan/plan.ts';
+import { type PortalAddress, portalLink, readPortalEndpoint } from './contact.ts';
 
 /**
  * Reads the URL and pin that kits use from the portal's files. Returns undefined if the files are missing or

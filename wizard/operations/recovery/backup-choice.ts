@@ -3,9 +3,9 @@
 // Neither names nor revisions are enough: an isolated member or a replaced cluster saves old data under new names, and
 // a restore lowers the revision on purpose.
 
-import type { PastRestore } from '../../dir/restore-history.js';
-import type { BackupStamp } from '../../members/client/backup-stamp.js';
-import { isInFuture } from '../../util/clock-skew.js';
+import type { PastRestore } from '../../dir/restore-history.ts';
+import type { BackupStamp } from '../../members/client/backup-stamp.ts';
+import { isInFuture } from '../../util/clock-skew.ts';
 
 export interface BackupFacts {
   readonly path: string;

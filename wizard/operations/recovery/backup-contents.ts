@@ -5,17 +5,17 @@ import { basename, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { readSnapshotRange, readSnapshotRoleNames } from '#cluster/snapshots';
 import { ensureFolder, privateMode } from '#pki';
-import { isIdentityRole, readIdentityRole } from '../../access/identity.js';
-import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.js';
-import { runFolder } from '../../dir/layout.js';
-import { isSavedSnapshot } from '../../dir/saved-snapshots.js';
-import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.js';
-import { snapshotTime } from '../../members/client/snapshot-save.js';
-import { clusterUpkeepPrefix, upkeepPrefix } from '../../members/client/upkeep-reports.js';
-import { type AgeIdentity, decryptStream } from '../../members/packaging/age.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
+import { isIdentityRole, readIdentityRole } from '../../access/identity.ts';
+import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.ts';
+import { runFolder } from '../../dir/layout.ts';
+import { isSavedSnapshot } from '../../dir/saved-snapshots.ts';
+import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.ts';
+import { snapshotTime } from '../../members/client/snapshot-save.ts';
+import { clusterUpkeepPrefix, upkeepPrefix } from '../../members/client/upkeep-reports.ts';
+import { type AgeIdentity, decryptStream } from '../../members/packaging/age.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
 
 export interface BackupChoices {
   readonly skipHashCheck?: boolean;

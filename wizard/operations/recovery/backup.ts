@@ -5,19 +5,19 @@ import { basename, join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { snapshotStatus } from '#cluster/snapshots';
 import { isFolder, listFolder, pathExists } from '#pki';
-import { reportVerifications, unverified } from '../../access/probes/verification.js';
-import { readRestoreHistory } from '../../dir/restore-history.js';
-import { backupFolder } from '../../members/client/backup-files.js';
-import { snapshotTime } from '../../members/client/snapshot-save.js';
-import type { AgeIdentity } from '../../members/packaging/age.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isInFuture } from '../../util/clock-skew.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command, type NextStep } from '../../util/errors/hints.js';
-import { storeErrorHint } from '../../util/errors/store-hints.js';
-import { pluralize } from '../../util/format.js';
-import { type BackupFacts, type PassOverReason, selectBackup } from './backup-choice.js';
-import { type BackupChoices, decryptedPath, isForeignStamp, plainName, readBackup } from './backup-contents.js';
+import { reportVerifications, unverified } from '../../access/probes/verification.ts';
+import { readRestoreHistory } from '../../dir/restore-history.ts';
+import { backupFolder } from '../../members/client/backup-files.ts';
+import { snapshotTime } from '../../members/client/snapshot-save.ts';
+import type { AgeIdentity } from '../../members/packaging/age.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isInFuture } from '../../util/clock-skew.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command, type NextStep } from '../../util/errors/hints.ts';
+import { storeErrorHint } from '../../util/errors/store-hints.ts';
+import { pluralize } from '../../util/format.ts';
+import { type BackupFacts, type PassOverReason, selectBackup } from './backup-choice.ts';
+import { type BackupChoices, decryptedPath, isForeignStamp, plainName, readBackup } from './backup-contents.ts';
 import {
   fetchBackup,
   type ListedBackup,
@@ -26,7 +26,7 @@ import {
   locateBackup,
   parseHostPath,
   removeFetchedBackups,
-} from './backup-locations.js';
+} from './backup-locations.ts';
 
 export interface VerifiedBackup {
   readonly path: string;

@@ -1,22 +1,22 @@
 // Finds and renews expired certificates that a cluster needs in order to work or to be administered.
 
 import { PkiError } from '#pki';
-import { fetchServedCertificates } from '../../certificates/inventory/served.js';
+import { fetchServedCertificates } from '../../certificates/inventory/served.ts';
 import {
   filterDueForRenewal,
   listCertificates,
   readCertificates,
   readManagedCertificates,
-} from '../../certificates/managed.js';
-import { renewManagedCertificates } from '../../certificates/renew.js';
-import { withLock } from '../../dir/lock.js';
-import type { Session } from '../../dir/session.js';
-import type { Workspace } from '../../members/workspace.js';
-import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { validPlan } from '../guard.js';
+} from '../../certificates/managed.ts';
+import { renewManagedCertificates } from '../../certificates/renew.ts';
+import { withLock } from '../../dir/lock.ts';
+import type { Session } from '../../dir/session.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { validPlan } from '../guard.ts';
 
 /** Returns the names of root's and the members' expired certificates, whether in DIR or presented by `members`. */
 export async function findExpiredCertificates(

@@ -1,6 +1,6 @@
-import type { Workspace } from '../../members/workspace.js';
-import type { MemberDisk } from '../restore/present-data.js';
-import { inspectMembers } from './observer.js';
+import type { Workspace } from '../../members/workspace.ts';
+import type { MemberDisk } from '../restore/present-data.ts';
+import { inspectMembers } from './observer.ts';
 
 /**
  * Finds out which of the plan's members have data that Quorate can copy.

@@ -2,22 +2,22 @@
 
 import assert from 'node:assert';
 import { join } from 'node:path';
-import type { ReleaseOptions } from '../../members/packaging/release.js';
-import { RolloutExecutor } from '../../members/rollout/executor.js';
-import { offlineObservation } from '../../members/rollout/observe.js';
-import { planFileUpdate } from '../../members/rollout/planner.js';
-import { compareLogs } from '../../members/rollout/recovery/model.js';
+import type { ReleaseOptions } from '../../members/packaging/release.ts';
+import { RolloutExecutor } from '../../members/rollout/executor.ts';
+import { offlineObservation } from '../../members/rollout/observe.ts';
+import { planFileUpdate } from '../../members/rollout/planner.ts';
+import { compareLogs } from '../../members/rollout/recovery/model.ts';
 import type {
   ChangeScope,
   MemberFacts,
   RolloutAction,
   RolloutDriver,
   RolloutStep,
-} from '../../members/runtime/driver.js';
-import type { Workspace } from '../../members/workspace.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { newCopyFolder } from './repair.js';
+} from '../../members/runtime/driver.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { newCopyFolder } from './repair.ts';
 
 export interface MemberStepOptions {
   readonly release: ReleaseOptions;

@@ -2,23 +2,23 @@
 
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
-import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
-import { readRestoreRecord } from '../../dir/restore-record.js';
-import { isReplacingData } from '../../dir/staged-data.js';
+import { readAbandonedHosts } from '../../dir/abandoned-hosts.ts';
+import { readRestoreRecord } from '../../dir/restore-record.ts';
+import { isReplacingData } from '../../dir/staged-data.ts';
 import {
   type LiveCluster,
   type MemberState,
   namesOf,
   type ObservedCluster,
-} from '../../members/rollout/recovery/model.js';
-import type { DataFacts } from '../../members/runtime/data-facts.js';
-import type { MemberDataAccess, MemberFacts } from '../../members/runtime/driver.js';
-import type { Workspace } from '../../members/workspace.js';
-import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { findExpiredCertificates } from './expired.js';
-import { addressOf, findLiveClusters, toListedMember } from './live-clusters.js';
-import { readStoredData } from './stored-data.js';
+} from '../../members/rollout/recovery/model.ts';
+import type { DataFacts } from '../../members/runtime/data-facts.ts';
+import type { MemberDataAccess, MemberFacts } from '../../members/runtime/driver.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { findExpiredCertificates } from './expired.ts';
+import { addressOf, findLiveClusters, toListedMember } from './live-clusters.ts';
+import { readStoredData } from './stored-data.ts';
 
 /** How long to wait for a leader, because running members may be starting or in an election. */
 const settleTimeoutMs = 8_000;

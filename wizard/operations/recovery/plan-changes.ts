@@ -2,25 +2,25 @@
 
 import { join } from 'node:path';
 import { type LedgerEntry, pathExists } from '#pki';
-import { requireIssuable } from '../../certificates/plan-edits.js';
-import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.js';
-import type { PlanEdit } from '../../dir/plan-draft.js';
-import { previewPlanEdit } from '../../dir/plan-draft.js';
-import { moveToRetired } from '../../dir/set-aside.js';
-import { acceptsConnections } from '../../members/client/health.js';
-import type { Fate } from '../../members/rollout/recovery/model.js';
-import { openWorkspace, type Workspace } from '../../members/workspace.js';
+import { requireIssuable } from '../../certificates/plan-edits.ts';
+import { memberFiles, memberFolder, upkeepFiles } from '../../dir/layout.ts';
+import type { PlanEdit } from '../../dir/plan-draft.ts';
+import { previewPlanEdit } from '../../dir/plan-draft.ts';
+import { moveToRetired } from '../../dir/set-aside.ts';
+import { acceptsConnections } from '../../members/client/health.ts';
+import type { Fate } from '../../members/rollout/recovery/model.ts';
+import { openWorkspace, type Workspace } from '../../members/workspace.ts';
 import {
   withJoiningMember,
   withMember,
   withoutMember,
   withPortalMember,
   withReplacedMember,
-} from '../../plan/edit-text.js';
-import { type Member, type Plan, peerUrl } from '../../plan/plan.js';
-import { revokeMemberCertificates } from '../members/revoke.js';
-import { membersAwaitingRebuild, rebuildStateSection } from '../migrations/rebuild-record.js';
-import { inspectMembers } from './observer.js';
+} from '../../plan/edit-text.ts';
+import { type Member, type Plan, peerUrl } from '../../plan/plan.ts';
+import { revokeMemberCertificates } from '../members/revoke.ts';
+import { membersAwaitingRebuild, rebuildStateSection } from '../migrations/rebuild-record.ts';
+import { inspectMembers } from './observer.ts';
 
 /** Maps a member's name to its replacement, or to undefined if it is removed without one. */
 export type MemberReplacements = ReadonlyMap<string, Member | undefined>;

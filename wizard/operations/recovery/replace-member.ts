@@ -1,19 +1,19 @@
 import assert from 'node:assert';
-import { acceptsConnections } from '../../members/client/health.js';
-import { hasPeerUrlOf, matchMembers } from '../../members/client/member-match.js';
-import type { Workspace } from '../../members/workspace.js';
-import { clientUrl, type Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { observeLiveMembers } from '../member-state/live.js';
+import { acceptsConnections } from '../../members/client/health.ts';
+import { hasPeerUrlOf, matchMembers } from '../../members/client/member-match.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { clientUrl, type Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
 import {
   type JoinOutcome,
   type MembershipOptions,
   startLearner,
   waitUntilServing,
   withMembershipLock,
-} from '../members/add.js';
-import { rejectPortalHostRemoval } from '../members/remove.js';
-import { type RecoveryRequest, recoverCluster } from './recover.js';
+} from '../members/add.ts';
+import { rejectPortalHostRemoval } from '../members/remove.ts';
+import { type RecoveryRequest, recoverCluster } from './recover.ts';
 
 /** A member listens, and may be listed by its name, before it serves clients. */
 const finishesStarting = async (workspace: Workspace, member: Member): Promise<boolean> =>

@@ -2,28 +2,28 @@
 
 import { dirname, join, sep } from 'node:path';
 import { hasHadKeys, readSnapshotMembers, readSnapshotRange } from '#cluster/snapshots';
-import type { SnapshotOrigin } from '../../access/desired/restored.js';
-import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
-import { isAdopted } from '../../dir/adoption.js';
-import { isRunRecorded } from '../../dir/has-run.js';
-import { backupFolder } from '../../members/client/backup-files.js';
-import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.js';
-import { snapshotTime } from '../../members/client/snapshot-save.js';
-import { upkeepPrefix } from '../../members/client/upkeep-reports.js';
-import type { Workspace } from '../../members/workspace.js';
-import { isLoopback } from '../../plan/address.js';
-import { peerUrl } from '../../plan/plan.js';
-import { withPresentData } from '../restore/present-data.js';
+import type { SnapshotOrigin } from '../../access/desired/restored.ts';
+import { readAbandonedHosts } from '../../dir/abandoned-hosts.ts';
+import { isAdopted } from '../../dir/adoption.ts';
+import { isRunRecorded } from '../../dir/has-run.ts';
+import { backupFolder } from '../../members/client/backup-files.ts';
+import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.ts';
+import { snapshotTime } from '../../members/client/snapshot-save.ts';
+import { upkeepPrefix } from '../../members/client/upkeep-reports.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { isLoopback } from '../../plan/address.ts';
+import { peerUrl } from '../../plan/plan.ts';
+import { withPresentData } from '../restore/present-data.ts';
 import {
   describeForeignBackup,
   identifyOrigin,
   isForeignStamp,
   isOfOtherCluster,
   plainName,
-} from './backup-contents.js';
-import { backupName } from './backup-locations.js';
-import { findMemberDisks } from './member-disks.js';
-import { inspectMembers } from './observer.js';
+} from './backup-contents.ts';
+import { backupName } from './backup-locations.ts';
+import { findMemberDisks } from './member-disks.ts';
+import { inspectMembers } from './observer.ts';
 
 export interface OriginFinding {
   readonly origin: SnapshotOrigin;

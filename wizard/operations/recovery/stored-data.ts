@@ -1,10 +1,10 @@
 // Reads the data of members from copies in DIR, so that their hosts need no tools and stay unchanged.
 
 import { readSnapshotMembers, type SnapshotMember, summarizeSnapshot } from '#cluster/snapshots';
-import type { StoredData } from '../../members/rollout/recovery/model.js';
-import type { Workspace } from '../../members/workspace.js';
-import { kubernetesPrefix } from '../restore/restore.js';
-import { type DataCopier, withSnapshotOfData } from '../restore/scratch.js';
+import type { StoredData } from '../../members/rollout/recovery/model.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { kubernetesPrefix } from '../restore/restore.ts';
+import { type DataCopier, withSnapshotOfData } from '../restore/scratch.ts';
 
 /**
  * Reads the cluster ID, last log entry, revision and member list from a copy of a member's data.

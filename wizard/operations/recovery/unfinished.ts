@@ -1,11 +1,11 @@
-import { readAbandonedHosts } from '../../dir/abandoned-hosts.js';
-import { readRestoreRecord } from '../../dir/restore-record.js';
-import { isReplacingData } from '../../dir/staged-data.js';
-import type { Workspace } from '../../members/workspace.js';
-import { command } from '../../util/errors/hints.js';
-import { describeAbsentMembers } from '../member-state/unplanned.js';
-import { membersAwaitingRebuild } from '../migrations/rebuild-record.js';
-import { findResponders } from './live-clusters.js';
+import { readAbandonedHosts } from '../../dir/abandoned-hosts.ts';
+import { readRestoreRecord } from '../../dir/restore-record.ts';
+import { isReplacingData } from '../../dir/staged-data.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { command } from '../../util/errors/hints.ts';
+import { describeAbsentMembers } from '../member-state/unplanned.ts';
+import { membersAwaitingRebuild } from '../migrations/rebuild-record.ts';
+import { findResponders } from './live-clusters.ts';
 
 /**
  * Describes what `quorate recover` still has to do, or returns undefined if there is nothing.

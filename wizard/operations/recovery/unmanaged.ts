@@ -1,9 +1,9 @@
 // Hints for recovering members that Quorate does not start.
 
-import { hostUpkeepSettings } from '../../members/runtime/host-upkeep.js';
-import type { Workspace } from '../../members/workspace.js';
-import { hasHostUpkeep, isFilesOnly } from '../../plan/plan.js';
-import type { Hint, NextStep } from '../../util/errors/hints.js';
+import { hostUpkeepSettings } from '../../members/runtime/host-upkeep.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { hasHostUpkeep, isFilesOnly } from '../../plan/plan.ts';
+import type { Hint, NextStep } from '../../util/errors/hints.ts';
 
 /** Explains where to get a backup and how to restore it. Quorate can't download a backup without SSH. */
 export function restoreByHandSteps({ plan }: Pick<Workspace, 'plan'>): readonly NextStep[] {

@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { endDateRole, parseEndDateRole } from '#cluster';
 import type { AccessReplacement, SnapshotAccess } from '#cluster/snapshots';
-import { byName } from '../../access/desired/facts.js';
-import type { AccessCopy } from '../../access/desired/restored.js';
-import { type AccessHistory, eventSchema } from '../../access/history/events.js';
-import { isIdentityRole } from '../../access/identity.js';
-import { historyPrefix } from '../../access/records/history.js';
-import { peoplePrefix, portalUserSchema } from '../../access/records/people.js';
-import { decryptValue, encryptValue } from '../../access/records/sealed.js';
-import { fromStoredPermission, mergePermissionsByRange, toStoredPermission } from '../../members/client/permissions.js';
+import { byName } from '../../access/desired/facts.ts';
+import type { AccessCopy } from '../../access/desired/restored.ts';
+import { type AccessHistory, eventSchema } from '../../access/history/events.ts';
+import { isIdentityRole } from '../../access/identity.ts';
+import { historyPrefix } from '../../access/records/history.ts';
+import { peoplePrefix, portalUserSchema } from '../../access/records/people.ts';
+import { decryptValue, encryptValue } from '../../access/records/sealed.ts';
+import { fromStoredPermission, mergePermissionsByRange, toStoredPermission } from '../../members/client/permissions.ts';
 
 /** The prefix of the portal's records, the store's copy of the history, and the hosts' reports. */
 export const recordsPrefix = '/quorate/';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type AccessReplacement, readSnapshotAccess, type SnapshotAccess } from '#cluster/snapshots';
 import { pathExists } from '#pki';
-import { byName, planFacts } from '../../access/desired/facts.js';
+import { byName, planFacts } from '../../access/desired/facts.ts';
 import {
   continuedAccess,
   correctedAccess,
@@ -13,28 +13,28 @@ import {
   type RestoreFacts,
   type SnapshotOrigin,
   stoppedAccess,
-} from '../../access/desired/restored.js';
-import { readDirFacts } from '../../access/dir-site.js';
-import { hasApiServerUser } from '../../access/enable-auth.js';
-import { readDeclaredAccessWith } from '../../access/ever-declared.js';
-import { type AccessHistory, mergeHistories } from '../../access/history/events.js';
-import { isIdentityRole, readIdentityRole } from '../../access/identity.js';
-import { findExistingPortalFolder, withExistingPortal } from '../../access/records/existing-portal.js';
-import { invitationsPrefix } from '../../access/records/invitations.js';
-import { deriveRecordKey } from '../../access/records/sealed.js';
-import { synchronizeHistory } from '../../access/records/synchronize.js';
-import { adoptedLogin } from '../../dir/admin-login.js';
-import { isAdopted } from '../../dir/adoption.js';
-import { expectsAuth } from '../../dir/auth-state.js';
-import { kitFiles } from '../../dir/layout.js';
-import { readRecordedPasswords } from '../../dir/password-record.js';
-import { hashPassword, readPassword } from '../../dir/passwords.js';
-import { upkeepPrefix } from '../../members/client/upkeep-reports.js';
-import type { Workspace } from '../../members/workspace.js';
-import { kitUsersOf, usersOf } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { historyIn, recordsPrefix, toAccessCopy, toReplacement } from './access-copy.js';
-import type { PresentData } from './present-data.js';
+} from '../../access/desired/restored.ts';
+import { readDirFacts } from '../../access/dir-site.ts';
+import { hasApiServerUser } from '../../access/enable-auth.ts';
+import { readDeclaredAccessWith } from '../../access/ever-declared.ts';
+import { type AccessHistory, mergeHistories } from '../../access/history/events.ts';
+import { isIdentityRole, readIdentityRole } from '../../access/identity.ts';
+import { findExistingPortalFolder, withExistingPortal } from '../../access/records/existing-portal.ts';
+import { invitationsPrefix } from '../../access/records/invitations.ts';
+import { deriveRecordKey } from '../../access/records/sealed.ts';
+import { synchronizeHistory } from '../../access/records/synchronize.ts';
+import { adoptedLogin } from '../../dir/admin-login.ts';
+import { isAdopted } from '../../dir/adoption.ts';
+import { expectsAuth } from '../../dir/auth-state.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import { readRecordedPasswords } from '../../dir/password-record.ts';
+import { hashPassword, readPassword } from '../../dir/passwords.ts';
+import { upkeepPrefix } from '../../members/client/upkeep-reports.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { kitUsersOf, usersOf } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { historyIn, recordsPrefix, toAccessCopy, toReplacement } from './access-copy.ts';
+import type { PresentData } from './present-data.ts';
 
 export interface AccessOptions {
   readonly origin: SnapshotOrigin;

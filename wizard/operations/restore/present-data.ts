@@ -4,15 +4,15 @@ import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { readSnapshotAccess, type SnapshotAccess } from '#cluster/snapshots';
-import { readRestoreRecord } from '../../dir/restore-record.js';
-import { copyStagedData, isReplacingData } from '../../dir/staged-data.js';
-import { withRootClient } from '../../members/client/client.js';
-import { chooseSnapshotSource, saveSnapshot } from '../../members/client/snapshot-save.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Member, quorumSize } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { recordsPrefix } from './access-copy.js';
-import { type DataCopier, engineOfData, withScratchFolder, withSnapshotOfData } from './scratch.js';
+import { readRestoreRecord } from '../../dir/restore-record.ts';
+import { copyStagedData, isReplacingData } from '../../dir/staged-data.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { chooseSnapshotSource, saveSnapshot } from '../../members/client/snapshot-save.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Member, quorumSize } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { recordsPrefix } from './access-copy.ts';
+import { type DataCopier, engineOfData, withScratchFolder, withSnapshotOfData } from './scratch.ts';
 
 export interface MemberDisk {
   readonly name: string;

@@ -2,22 +2,22 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SnapshotRestoreOptions, SnapshotRestoreResult, SnapshotSummary } from '#cluster/snapshots';
 import { ensureFolder, syncFolder } from '#pki';
-import { restoredFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { type RestoreRecord, readRestoreRecord, writeRestoreRecord } from '../../dir/restore-record.js';
-import { recordSavedSnapshot } from '../../dir/saved-snapshots.js';
-import type { Session } from '../../dir/session.js';
-import { freeRetiredPath } from '../../dir/set-aside.js';
-import { deleteRestoredData, stageData } from '../../dir/staged-data.js';
-import { snapshotName } from '../../members/client/snapshot-save.js';
-import { enginesByName } from '../../members/engine/engines.js';
-import { recordRestoredData, requireReadableData } from '../../members/engine/restored-data.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { EngineName, Member, Plan } from '../../plan/plan.js';
-import { peerUrl } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { AccessOptions, AccessOutcome } from './present-access.js';
-import type { DataSources, PresentData } from './present-data.js';
+import { restoredFolder } from '../../dir/layout.ts';
+import { withLock } from '../../dir/lock.ts';
+import { type RestoreRecord, readRestoreRecord, writeRestoreRecord } from '../../dir/restore-record.ts';
+import { recordSavedSnapshot } from '../../dir/saved-snapshots.ts';
+import type { Session } from '../../dir/session.ts';
+import { freeRetiredPath } from '../../dir/set-aside.ts';
+import { deleteRestoredData, stageData } from '../../dir/staged-data.ts';
+import { snapshotName } from '../../members/client/snapshot-save.ts';
+import { enginesByName } from '../../members/engine/engines.ts';
+import { recordRestoredData, requireReadableData } from '../../members/engine/restored-data.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { EngineName, Member, Plan } from '../../plan/plan.ts';
+import { peerUrl } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { AccessOptions, AccessOutcome } from './present-access.ts';
+import type { DataSources, PresentData } from './present-data.ts';
 
 /** The user's choices, which `snapshot restore` and `recover` share. */
 export interface RestoreChoices
@@ -117,7 +117,7 @@ async function prepare(
   present: PresentData | undefined,
 ) {
   const { amendAccess } = await import('#cluster/snapshots');
-  const { findPresentAccess } = await import('./present-access.js');
+  const { findPresentAccess } = await import('./present-access.ts');
   const { file, skipHashCheck, predecessor, origin, keepsUsers } = options;
   const asked = { origin, keepsUsers, isKubernetes: found.hasPrefix };
   const { snapshot, replacement, outcome } = await findPresentAccess(workspace, file, present, asked);
@@ -181,7 +181,7 @@ async function restoreRecorded(
   options: ClusterRestoreOptions,
 ): Promise<RestoreResult> {
   const { plan, dir, now, runtime } = workspace;
-  const { withPresentData } = await import('./present-data.js');
+  const { withPresentData } = await import('./present-data.ts');
   const before = await readRestoreRecord(dir);
   const at = now().toISOString();
   const found = await summarize(options);

@@ -5,11 +5,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { ensureFolder, listFolder, privateMode } from '#pki';
-import { runFolder } from '../../dir/layout.js';
-import { mayBeAlive, processIdentity } from '../../dir/process-identity.js';
-import type { Engine } from '../../members/engine/engine.js';
-import { enginesByName } from '../../members/engine/engines.js';
-import type { Workspace } from '../../members/workspace.js';
+import { runFolder } from '../../dir/layout.ts';
+import { mayBeAlive, processIdentity } from '../../dir/process-identity.ts';
+import type { Engine } from '../../members/engine/engine.ts';
+import { enginesByName } from '../../members/engine/engines.ts';
+import type { Workspace } from '../../members/workspace.ts';
 
 /** Deletes the copies that killed commands have left behind. */
 async function removeLeftovers(folder: string): Promise<void> {

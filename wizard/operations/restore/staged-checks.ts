@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { openHistoryFile } from '../../access/history/file.js';
-import { restoredFolder } from '../../dir/layout.js';
-import { readRestoreRecord } from '../../dir/restore-record.js';
-import { isReplacingData } from '../../dir/staged-data.js';
-import { dataStateAt } from '../../members/engine/data-state.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { restoredFolder } from '../../dir/layout.ts';
+import { readRestoreRecord } from '../../dir/restore-record.ts';
+import { isReplacingData } from '../../dir/staged-data.ts';
+import { dataStateAt } from '../../members/engine/data-state.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** The events that may end access. An expiry is not among them, because restored data has the end dates. */
 const endingKinds: readonly string[] = ['revoked', 'removed', 'password-replaced', 'role-changed', 'role-removed'];

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import { authorityState, pathExists } from '#pki';
-import { forgetAdoptedCa } from '../../dir/adopted-ca.js';
-import { recordClusterAuthorities } from '../../dir/cluster-authorities.js';
-import { droppedPkiFolder, interimPkiFolder, pkiFolder, retiredPkiFolder } from '../../dir/layout.js';
-import { hasCaMarker, moveWithinDir, rotationReplacesKeys } from '../../dir/rotation-stage.js';
-import { isStopped } from '../../members/runtime/runtimes.js';
-import type { Workspace } from '../../members/workspace.js';
-import { closeOldConnections, waitForReload } from './members.js';
-import { forgetLeakedPasswords, setPasswords } from './passwords.js';
-import { admitsExactly } from './probe.js';
-import { revokeReplacedCas } from './replaced-cas.js';
-import { probesOf, updateFiles, validOf } from './stages.js';
+import { forgetAdoptedCa } from '../../dir/adopted-ca.ts';
+import { recordClusterAuthorities } from '../../dir/cluster-authorities.ts';
+import { droppedPkiFolder, interimPkiFolder, pkiFolder, retiredPkiFolder } from '../../dir/layout.ts';
+import { hasCaMarker, moveWithinDir, rotationReplacesKeys } from '../../dir/rotation-stage.ts';
+import { isStopped } from '../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { closeOldConnections, waitForReload } from './members.ts';
+import { forgetLeakedPasswords, setPasswords } from './passwords.ts';
+import { admitsExactly } from './probe.ts';
+import { revokeReplacedCas } from './replaced-cas.ts';
+import { probesOf, updateFiles, validOf } from './stages.ts';
 
 // The last stage of a rotation, and of its cancellation.
 

@@ -1,10 +1,10 @@
 // Checks that run before a CA rotation that changes the key type.
 
 import { isMlDsa, mlDsaRequirement } from '#pki';
-import { tlsHandshake } from '../../members/client/handshake.js';
-import { isStopped } from '../../members/runtime/runtimes.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { tlsHandshake } from '../../members/client/handshake.ts';
+import { isStopped } from '../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** Refuses a change to ML-DSA keys if a running member does not accept that signature algorithm from clients. */
 export async function requireKeyTypeSupport({ plan, dir, signal }: Workspace): Promise<void> {

@@ -1,16 +1,16 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { certificatesOf, peerName, permitsName } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { readSigningCa } from '../../certificates/ca.js';
-import { deliverChanges, restartMembers } from '../../members/rollout/deliver.js';
-import { blockedSteps, rollOut } from '../../members/rollout/rollout.js';
-import type { ChangeScope } from '../../members/runtime/driver.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { leaveStep } from '../../util/errors/work.js';
-import { formatNames } from '../../util/format.js';
+import { readSigningCa } from '../../certificates/ca.ts';
+import { deliverChanges, restartMembers } from '../../members/rollout/deliver.ts';
+import { blockedSteps, rollOut } from '../../members/rollout/rollout.ts';
+import type { ChangeScope } from '../../members/runtime/driver.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { leaveStep } from '../../util/errors/work.ts';
+import { formatNames } from '../../util/format.ts';
 
 /** How long to wait for members to reload changed files. They take up to a second, or longer if the machine is busy. */
 const reloadWithinMs = 20_000;

@@ -10,8 +10,8 @@ import {
   rootOf,
   validateAuthorityChain,
 } from '#pki';
-import { authorityArtifact } from '../../artifacts/desired.js';
-import type { AuthorityArtifact } from '../../artifacts/kinds/authority.js';
+import { authorityArtifact } from '../../artifacts/desired.ts';
+import type { AuthorityArtifact } from '../../artifacts/kinds/authority.ts';
 import {
   type ConfirmWarnings,
   inheritedPassphrase,
@@ -19,20 +19,20 @@ import {
   readSigningCa,
   requireOtherTokenKey,
   type SuppliedCa,
-} from '../../certificates/ca.js';
+} from '../../certificates/ca.ts';
 import {
   earlyExpiryWarnings,
   otherRootWarnings,
   refuseLeavingCompanyCa,
   requireSuccessor,
-} from '../../certificates/ca-checks.js';
-import type { PassphraseSource } from '../../dir/authority.js';
-import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.js';
-import { moveWithinDir } from '../../dir/rotation-stage.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+} from '../../certificates/ca-checks.ts';
+import type { PassphraseSource } from '../../dir/authority.ts';
+import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.ts';
+import { moveWithinDir } from '../../dir/rotation-stage.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 export interface NewAuthorityOptions {
   readonly plan: Plan;

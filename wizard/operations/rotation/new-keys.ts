@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { authorityState, isSignedBy } from '#pki';
-import { handlerOf } from '../../artifacts/kinds.js';
-import { ArtifactRunContext } from '../../artifacts/run-context.js';
-import { listCertificates, readCertificates } from '../../certificates/managed.js';
-import { issuedFolder, pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
+import { handlerOf } from '../../artifacts/kinds.ts';
+import { ArtifactRunContext } from '../../artifacts/run-context.ts';
+import { listCertificates, readCertificates } from '../../certificates/managed.ts';
+import { issuedFolder, pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
 
 // Replaces the keys that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 

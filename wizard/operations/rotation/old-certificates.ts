@@ -9,10 +9,10 @@ import {
   type LedgerEntry,
   readCertificate,
 } from '#pki';
-import { portalFallbackName } from '../../artifacts/portal.js';
-import { withDirLedger } from '../../dir/authority.js';
-import { outgoingCaFolders, rotationReplacesKeys } from '../../dir/rotation-stage.js';
-import { kitUsersOf, type Plan } from '../../plan/plan.js';
+import { portalFallbackName } from '../../artifacts/portal.ts';
+import { withDirLedger } from '../../dir/authority.ts';
+import { outgoingCaFolders, rotationReplacesKeys } from '../../dir/rotation-stage.ts';
+import { kitUsersOf, type Plan } from '../../plan/plan.ts';
 
 /** Certificates that are valid for less than this are ignored, such as the probe certificates from probe.ts. */
 const shortLivedMs = 2 * dayMs;

@@ -6,16 +6,16 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { findPasswordDifferences, updatePasswords } from '../../access/passwords.js';
-import { kitFiles, pkiFolder } from '../../dir/layout.js';
-import { generatePassword, readPassword } from '../../dir/passwords.js';
-import { listCaFolders } from '../../dir/rotation-stage.js';
-import { withRootClient } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Plan, type User, usersOf } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { findPasswordDifferences, updatePasswords } from '../../access/passwords.ts';
+import { kitFiles, pkiFolder } from '../../dir/layout.ts';
+import { generatePassword, readPassword } from '../../dir/passwords.ts';
+import { listCaFolders } from '../../dir/rotation-stage.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Plan, type User, usersOf } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 /** In the folder of the leaked CA, so that it moves with the stages of the rotation. */
 const recordFile = 'leaked-passwords.json';

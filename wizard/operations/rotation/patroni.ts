@@ -1,14 +1,14 @@
 // Patroni shuts its primary down within seconds if the store rejects its password, unless it is paused.
 
 import type { EtcdClient } from '#cluster';
-import { effectOf } from '../../artifacts/application-prefix.js';
-import { withRootClient } from '../../members/client/client.js';
-import { readKeysInRanges } from '../../members/client/key-names.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Plan, rolesOfUser, rootUserAndRole, type User } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames, quoteIfNeeded } from '../../util/format.js';
+import { effectOf } from '../../artifacts/application-prefix.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { readKeysInRanges } from '../../members/client/key-names.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Plan, rolesOfUser, rootUserAndRole, type User } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames, quoteIfNeeded } from '../../util/format.ts';
 
 async function readValue(client: EtcdClient, key: string, signal: AbortSignal): Promise<string | undefined> {
   const [found] = (await client.range({ key: Buffer.from(key) }, { signal })).kvs;

@@ -1,13 +1,13 @@
 import { ClusterError } from '#cluster';
 import { type CustomProfile, isSignedBy, profiles } from '#pki';
-import { isAdmitted } from '../../access/probes/admission.js';
-import { probeTimeoutMs } from '../../access/probes/members.js';
-import { type AuthorityContext, withDirAuthority } from '../../dir/authority.js';
-import { readAdoptedServerCas, readTrustBundle } from '../../dir/rotation-stage.js';
-import type { Session } from '../../dir/session.js';
-import { type Credentials, type Endpoint, tlsHandshake } from '../../members/client/handshake.js';
-import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.js';
-import { beginWork } from '../../util/errors/work.js';
+import { isAdmitted } from '../../access/probes/admission.ts';
+import { probeTimeoutMs } from '../../access/probes/members.ts';
+import { type AuthorityContext, withDirAuthority } from '../../dir/authority.ts';
+import { readAdoptedServerCas, readTrustBundle } from '../../dir/rotation-stage.ts';
+import type { Session } from '../../dir/session.ts';
+import { type Credentials, type Endpoint, tlsHandshake } from '../../members/client/handshake.ts';
+import { hasPeerNetwork, type Member, type Plan, peerEndpoint } from '../../plan/plan.ts';
+import { beginWork } from '../../util/errors/work.ts';
 
 // Checks with temporary certificates whether a running member has loaded new CA certificates.
 

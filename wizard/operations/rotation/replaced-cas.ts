@@ -5,12 +5,12 @@ import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { replacedCaSerial, toCertificateId } from '#cluster/settings';
 import { authorityFiles, type Certificate, haveSameKey, type Ledger, pathExists, rootOf } from '#pki';
-import { readSigningCa } from '../../certificates/ca.js';
-import { syncRevocationsBetweenCas } from '../../certificates/revoking.js';
-import { withDirLedger } from '../../dir/authority.js';
-import { readKnownChains } from '../../dir/authority-history.js';
-import { pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
+import { readSigningCa } from '../../certificates/ca.ts';
+import { syncRevocationsBetweenCas } from '../../certificates/revoking.ts';
+import { withDirLedger } from '../../dir/authority.ts';
+import { readKnownChains } from '../../dir/authority-history.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
 
 /**
  * Revokes the earlier CAs under the signing CA's root: by serial number for etcd, and by key for the included store.

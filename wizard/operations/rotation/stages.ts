@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { authorityState } from '#pki';
-import { type ApplyStep, applyArtifacts } from '../../artifacts/apply.js';
-import type { Workspace } from '../../members/workspace.js';
-import { issueProbeCertificate } from './probe.js';
+import { type ApplyStep, applyArtifacts } from '../../artifacts/apply.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { issueProbeCertificate } from './probe.ts';
 
 // What the stages of a rotation have in common.
 

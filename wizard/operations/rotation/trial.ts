@@ -8,15 +8,15 @@ import type { SecureContextOptions } from 'node:tls';
 import { connect, createServer } from 'node:tls';
 import { withTimeout } from '#cluster';
 import { authorityFiles, privateMode } from '#pki';
-import { formatMemberCas } from '../../artifacts/member-trust.js';
-import { readChains } from '../../dir/authority-history.js';
-import { nextPkiFolder } from '../../dir/layout.js';
-import { trustedCaFolders } from '../../dir/rotation-stage.js';
-import { memberTrustOf } from '../../dir/trusted-cas.js';
-import type { Workspace } from '../../members/workspace.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { manualPath } from '../../version.js';
-import { issueProbeCertificate } from './probe.js';
+import { formatMemberCas } from '../../artifacts/member-trust.ts';
+import { readChains } from '../../dir/authority-history.ts';
+import { nextPkiFolder } from '../../dir/layout.ts';
+import { trustedCaFolders } from '../../dir/rotation-stage.ts';
+import { memberTrustOf } from '../../dir/trusted-cas.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { manualPath } from '../../version.ts';
+import { issueProbeCertificate } from './probe.ts';
 
 const handshakeTimeoutMs = 30_000;
 

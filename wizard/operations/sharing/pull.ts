@@ -11,15 +11,15 @@ import {
   fingerprintOf,
   maxDirCopyBytes,
   readDirCopyHeader,
-} from '../../dir/dir-copy.js';
-import type { Session } from '../../dir/session.js';
-import { unpackStream } from '../../members/packaging/tar.js';
-import { asHostError } from '../../members/runtime/ssh/connect.js';
-import { openRootShell } from '../../members/runtime/ssh/root-shell.js';
-import type { SshTarget } from '../../members/runtime/ssh/ssh.js';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { isSameCopy, latestCopies } from './copy-lineage.js';
+} from '../../dir/dir-copy.ts';
+import type { Session } from '../../dir/session.ts';
+import { unpackStream } from '../../members/packaging/tar.ts';
+import { asHostError } from '../../members/runtime/ssh/connect.ts';
+import { openRootShell } from '../../members/runtime/ssh/root-shell.ts';
+import type { SshTarget } from '../../members/runtime/ssh/ssh.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { isSameCopy, latestCopies } from './copy-lineage.ts';
 
 export interface VerifiedDirCopy {
   readonly header: DirCopyHeader;

@@ -2,16 +2,16 @@
 
 import { join } from 'node:path';
 import { authorityFiles, PkiError, pathExists, type RevocationEntry } from '#pki';
-import { recordedRoster, writeRoster } from '../../access/records/roster.js';
-import { updateCrl } from '../../certificates/revoking.js';
-import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import { readCrlSummary } from '../../dir/authority-history.js';
-import { readCompromisedKeys } from '../../dir/compromised-keys.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { draftPlan, noEdit } from '../../dir/plan-draft.js';
-import type { Session } from '../../dir/session.js';
-import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.js';
+import { recordedRoster, writeRoster } from '../../access/records/roster.ts';
+import { updateCrl } from '../../certificates/revoking.ts';
+import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import { readCrlSummary } from '../../dir/authority-history.ts';
+import { readCompromisedKeys } from '../../dir/compromised-keys.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { draftPlan, noEdit } from '../../dir/plan-draft.ts';
+import type { Session } from '../../dir/session.ts';
+import { readUnconfirmedRevocations, updateUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.ts';
 
 interface Revocations {
   readonly entries: ReadonlyMap<string, RevocationEntry>;

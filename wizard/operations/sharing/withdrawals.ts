@@ -1,20 +1,20 @@
 // Carries withdrawn access from a discarded copy of DIR over to the plan of the copy that is kept. Otherwise the next
 // apply would give it back.
 
-import { byName } from '../../access/desired/facts.js';
-import { endOf } from '../../access/difference.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { type HistorySummary, summarizeHistory, unloggedUser } from '../../access/history/log.js';
-import { effectiveRolePermissions, toUsersAndRoles } from '../../access/users-and-roles.js';
-import type { PlanEdit } from '../../dir/plan-draft.js';
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import { editPlan } from '../../dir/plan-write.js';
-import type { Session } from '../../dir/session.js';
-import { arePermissionsEqual, coversPermissions } from '../../members/client/permissions.js';
-import { withGrants, withPermissions } from '../../plan/edit-text.js';
-import type { Plan } from '../../plan/plan.js';
-import { grantExpiry } from '../../plan/until.js';
-import { quoteIfNeeded } from '../../util/format.js';
+import { byName } from '../../access/desired/facts.ts';
+import { endOf } from '../../access/difference.ts';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { type HistorySummary, summarizeHistory, unloggedUser } from '../../access/history/log.ts';
+import { effectiveRolePermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
+import type { PlanEdit } from '../../dir/plan-draft.ts';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import { editPlan } from '../../dir/plan-write.ts';
+import type { Session } from '../../dir/session.ts';
+import { arePermissionsEqual, coversPermissions } from '../../members/client/permissions.ts';
+import { withGrants, withPermissions } from '../../plan/edit-text.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { grantExpiry } from '../../plan/until.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 
 interface Withdrawal {
   readonly subject: string;

@@ -1,9 +1,9 @@
 // Alarms outlast restarts, so members that have started and elected a leader may still reject writes.
 
 import type { RaisedAlarm } from '#cluster';
-import type { Session } from '../../dir/session.js';
-import { alarmTexts } from '../../members/client/maintenance.js';
-import { command } from '../../util/errors/hints.js';
+import type { Session } from '../../dir/session.ts';
+import { alarmTexts } from '../../members/client/maintenance.ts';
+import { command } from '../../util/errors/hints.ts';
 
 export type Alarms = readonly RaisedAlarm['kind'][];
 

@@ -3,15 +3,15 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { authorityFiles, type BundlePaths, type Finding, inspectKeyPair, pathExists } from '#pki';
-import { plannedCertificates } from '../../certificates/planned.js';
-import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../../dir/layout.js';
-import { ownerHint } from '../../dir/ownership.js';
-import { engineFor } from '../../members/engine/engines.js';
-import { requirePeerDomainApplied } from '../../members/runtime/peer-domain.js';
-import type { Plan } from '../../plan/plan.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { plannedCertificates } from '../../certificates/planned.ts';
+import { memberFiles, memberFolder, membersFolder, pkiFolder } from '../../dir/layout.ts';
+import { ownerHint } from '../../dir/ownership.ts';
+import { engineFor } from '../../members/engine/engines.ts';
+import { requirePeerDomainApplied } from '../../members/runtime/peer-domain.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 function pairsOf(plan: Plan, dir: string): readonly BundlePaths[] {
   const all = plannedCertificates(plan, dir);

@@ -1,22 +1,22 @@
 // Joins the members that were added to the plan to the running cluster.
 
-import { readAppliedPlan } from '../../dir/plan-store.js';
-import { amendRecord } from '../../dir/record-write.js';
-import { waitOptions } from '../../dir/session.js';
-import { withRootClient } from '../../members/client/client.js';
-import { listEntryOf } from '../../members/client/member-match.js';
-import { addLearner, initialClusterFor, promoteLearner } from '../../members/client/membership.js';
-import type { ReleaseOptions } from '../../members/packaging/release.js';
-import { deliverChanges } from '../../members/rollout/deliver.js';
-import type { PlannedRollout } from '../../members/rollout/rollout.js';
-import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../members/rollout/rollout.js';
-import type { ChangeScope, RolloutDriver } from '../../members/runtime/driver.js';
-import type { Workspace } from '../../members/workspace.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { withMember } from '../../plan/edit-text.js';
-import type { Member } from '../../plan/plan.js';
-import { withoutMembers } from '../member-state/added.js';
-import { observeLiveMembers } from '../member-state/live.js';
+import { readAppliedPlan } from '../../dir/plan-store.ts';
+import { amendRecord } from '../../dir/record-write.ts';
+import { waitOptions } from '../../dir/session.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { listEntryOf } from '../../members/client/member-match.ts';
+import { addLearner, initialClusterFor, promoteLearner } from '../../members/client/membership.ts';
+import type { ReleaseOptions } from '../../members/packaging/release.ts';
+import { deliverChanges } from '../../members/rollout/deliver.ts';
+import type { PlannedRollout } from '../../members/rollout/rollout.ts';
+import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../members/rollout/rollout.ts';
+import type { ChangeScope, RolloutDriver } from '../../members/runtime/driver.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { withMember } from '../../plan/edit-text.ts';
+import type { Member } from '../../plan/plan.ts';
+import { withoutMembers } from '../member-state/added.ts';
+import { observeLiveMembers } from '../member-state/live.ts';
 
 export interface Join extends PlannedRollout {
   /** The driver that has started the member. */

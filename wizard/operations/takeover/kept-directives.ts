@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Directives, directiveValues, type UnitDirectives } from '#templates';
-import { effectiveDirectives, type Member, type Plan } from '../../plan/plan.js';
-import { directiveNames, type UnitSection, unitSections } from '../../plan/unit-names.js';
-import { assignedVariables, checkDirective } from '../../plan/unit-schema.js';
-import type { OldSetting, Outcome } from './old-settings.js';
+import { effectiveDirectives, type Member, type Plan } from '../../plan/plan.ts';
+import { directiveNames, type UnitSection, unitSections } from '../../plan/unit-names.ts';
+import { assignedVariables, checkDirective } from '../../plan/unit-schema.ts';
+import type { OldSetting, Outcome } from './old-settings.ts';
 
 /** The environment variables that a takeover keeps. Other variables may be secrets, which do not belong in the plan. */
 const keptVariables = /^(GOMAXPROCS|GOGC|GOMEMLIMIT|GODEBUG|ETCD_UNSUPPORTED_ARCH)$/;

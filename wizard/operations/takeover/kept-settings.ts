@@ -1,16 +1,16 @@
 // Decides for each setting of an adopted member whether a takeover keeps, replaces or loses it. Pure.
 
-import { etcdFlags } from '../../members/engine/etcd-flags.js';
-import { findIgnoredSettings } from '../../members/engine/etcd-settings.js';
-import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
-import { covers, listenerFlags, ownListeners, parseListener, splitUrls } from '../../plan/listeners.js';
-import type { Member, Plan, Settings } from '../../plan/plan.js';
-import { effectiveSettings, hasPeerNetwork } from '../../plan/plan.js';
-import { findRefusedSettings } from '../../plan/settings-checks.js';
-import { cipherSuites as allowedSuites } from '../../plan/values.js';
-import { accountForDirectives, isUnitSetting } from './kept-directives.js';
-import type { OldSetting, Outcome } from './old-settings.js';
-import { isEnabled, valueOfFlag } from './old-settings.js';
+import { etcdFlags } from '../../members/engine/etcd-flags.ts';
+import { findIgnoredSettings } from '../../members/engine/etcd-settings.ts';
+import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import { covers, listenerFlags, ownListeners, parseListener, splitUrls } from '../../plan/listeners.ts';
+import type { Member, Plan, Settings } from '../../plan/plan.ts';
+import { effectiveSettings, hasPeerNetwork } from '../../plan/plan.ts';
+import { findRefusedSettings } from '../../plan/settings-checks.ts';
+import { cipherSuites as allowedSuites } from '../../plan/values.ts';
+import { accountForDirectives, isUnitSetting } from './kept-directives.ts';
+import type { OldSetting, Outcome } from './old-settings.ts';
+import { isEnabled, valueOfFlag } from './old-settings.ts';
 
 export interface Account {
   /** The member's plan entry, with the kept settings added. */

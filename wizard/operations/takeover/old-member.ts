@@ -3,12 +3,12 @@
 import { parse } from 'yaml';
 import type { Certificate, RevocationEntry } from '#pki';
 import { parseCertificates, parseRevocations } from '#pki';
-import type { Host } from '../../members/runtime/hosts/host.js';
-import { readFactLines } from '../../members/runtime/ssh/fact-lines.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { escapeInvisible } from '../../util/format.js';
-import type { OldSetting } from './old-settings.js';
-import { fromArguments, fromConfiguration, fromEnvironment, fromUnit, valueOfFlag } from './old-settings.js';
+import type { Host } from '../../members/runtime/hosts/host.ts';
+import { readFactLines } from '../../members/runtime/ssh/fact-lines.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { escapeInvisible } from '../../util/format.ts';
+import type { OldSetting } from './old-settings.ts';
+import { fromArguments, fromConfiguration, fromEnvironment, fromUnit, valueOfFlag } from './old-settings.ts';
 
 export interface OldMember {
   readonly settings: readonly OldSetting[];

@@ -1,7 +1,7 @@
 // Lists the flags, variables, configuration entries and unit directives of a running etcd. Pure.
 
-import { etcdFlags, isConfigFileKey, tlsSections } from '../../members/engine/etcd-flags.js';
-import { asRecord } from '../../util/input.js';
+import { etcdFlags, isConfigFileKey, tlsSections } from '../../members/engine/etcd-flags.ts';
+import { asRecord } from '../../util/input.ts';
 
 export interface OldSetting {
   /** The setting as it was written, without its value: `--quota-backend-bytes`, `ETCD_NAME`, `Nice= in the unit`. */

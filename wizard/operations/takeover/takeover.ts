@@ -1,37 +1,37 @@
 // The first deployment of an adopted cluster. It moves the members' settings and revocations into DIR.
 
 import { rootOf } from '#pki';
-import { readSigningCa } from '../../certificates/ca.js';
-import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.js';
-import { unlockCa, withDirLedger } from '../../dir/authority.js';
-import type { PlanEdit } from '../../dir/plan-draft.js';
-import { previewPlanEdit } from '../../dir/plan-draft.js';
-import type { Reporter } from '../../dir/session.js';
-import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.js';
-import { changeScopes } from '../../members/runtime/driver.js';
-import { inspectHosts } from '../../members/runtime/hosts/inspection.js';
-import { throwFindings } from '../../members/runtime/hosts/preflight.js';
-import { unusableHostsError } from '../../members/runtime/ssh/connect.js';
-import { withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import type { Workspace } from '../../members/workspace.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { compactionEffect, compactsByDefault } from '../../plan/compaction.js';
-import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.js';
-import type { Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { beginWork } from '../../util/errors/work.js';
-import { escapeInvisible, pluralize } from '../../util/format.js';
-import { changePlan } from '../change-plan.js';
-import type { Deployment, DeployOptions } from '../deploy/deploy.js';
-import { deploy } from '../deploy/deploy.js';
-import { shareDirectives } from './kept-directives.js';
-import type { Account } from './kept-settings.js';
-import { accountForSettings, keptCipherSuites } from './kept-settings.js';
-import type { OldMember } from './old-member.js';
-import { readOldMember } from './old-member.js';
-import type { Outcome } from './old-settings.js';
-import type { NewTrust } from './trust.js';
-import { describeTrustChanges, findTrustObstacles } from './trust.js';
+import { readSigningCa } from '../../certificates/ca.ts';
+import { importRevocations, recordFoundCertificates } from '../../certificates/ca-history.ts';
+import { unlockCa, withDirLedger } from '../../dir/authority.ts';
+import type { PlanEdit } from '../../dir/plan-draft.ts';
+import { previewPlanEdit } from '../../dir/plan-draft.ts';
+import type { Reporter } from '../../dir/session.ts';
+import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.ts';
+import { changeScopes } from '../../members/runtime/driver.ts';
+import { inspectHosts } from '../../members/runtime/hosts/inspection.ts';
+import { throwFindings } from '../../members/runtime/hosts/preflight.ts';
+import { unusableHostsError } from '../../members/runtime/ssh/connect.ts';
+import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { compactionEffect, compactsByDefault } from '../../plan/compaction.ts';
+import { withCipherSuites, withClusterDirectives, withMemberSettings } from '../../plan/edit-text.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { escapeInvisible, pluralize } from '../../util/format.ts';
+import { changePlan } from '../change-plan.ts';
+import type { Deployment, DeployOptions } from '../deploy/deploy.ts';
+import { deploy } from '../deploy/deploy.ts';
+import { shareDirectives } from './kept-directives.ts';
+import type { Account } from './kept-settings.ts';
+import { accountForSettings, keptCipherSuites } from './kept-settings.ts';
+import type { OldMember } from './old-member.ts';
+import { readOldMember } from './old-member.ts';
+import type { Outcome } from './old-settings.ts';
+import type { NewTrust } from './trust.ts';
+import { describeTrustChanges, findTrustObstacles } from './trust.ts';
 
 /**
  * Reads the settings of the adopted members that still run as they were set up. It skips members whose takeover was

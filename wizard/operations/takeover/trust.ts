@@ -2,12 +2,12 @@
 
 import type { Certificate } from '#pki';
 import { isSignedBy } from '#pki';
-import { memberAltNames } from '../../artifacts/members.js';
-import { hasKeyOf } from '../../dir/trusted-cas.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import type { Finding } from '../../util/errors/finding.js';
-import type { OldMember } from './old-member.js';
-import { isEnabled, valueOfFlag } from './old-settings.js';
+import { memberAltNames } from '../../artifacts/members.ts';
+import { hasKeyOf } from '../../dir/trusted-cas.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import type { OldMember } from './old-member.ts';
+import { isEnabled, valueOfFlag } from './old-settings.ts';
 
 /** What members trust after the takeover. */
 export interface NewTrust {

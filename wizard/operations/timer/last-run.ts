@@ -1,11 +1,11 @@
 // Checks whether systemd has actually run upkeep. That can fail even though the same command works in a shell.
 
 import { existsSync } from 'node:fs';
-import type { Session } from '../../dir/session.js';
-import { readUpkeepResults, type UpkeepResults } from '../../dir/upkeep-record.js';
-import type { Plan } from '../../plan/plan.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { readServiceState, type ServiceState, serviceStatusCommand, startService, timerUnitName } from './timer.js';
+import type { Session } from '../../dir/session.ts';
+import { readUpkeepResults, type UpkeepResults } from '../../dir/upkeep-record.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { readServiceState, type ServiceState, serviceStatusCommand, startService, timerUnitName } from './timer.ts';
 
 export type TimerRun =
   | { readonly kind: 'running' }

@@ -2,14 +2,14 @@
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { Session } from '../../dir/session.js';
-import { collectText } from '../../members/runtime/ssh/channel.js';
-import { isRefusedLogin } from '../../members/runtime/ssh/failures.js';
-import { sshArguments } from '../../members/runtime/ssh/ssh.js';
-import { localChannel, runsOnThisMachine } from '../../members/runtime/ssh/this-machine.js';
-import type { Plan } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import type { Finding } from '../../util/errors/finding.js';
+import type { Session } from '../../dir/session.ts';
+import { collectText } from '../../members/runtime/ssh/channel.ts';
+import { isRefusedLogin } from '../../members/runtime/ssh/failures.ts';
+import { sshArguments } from '../../members/runtime/ssh/ssh.ts';
+import { localChannel, runsOnThisMachine } from '../../members/runtime/ssh/this-machine.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import type { Finding } from '../../util/errors/finding.ts';
 
 const timeoutMs = 30_000;
 const options = ['BatchMode=yes', 'ControlPath=none', 'ConnectTimeout=10', 'RemoteCommand=none'].flatMap((each) => [

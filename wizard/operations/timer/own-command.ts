@@ -3,10 +3,10 @@
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import which from 'which';
-import { executableLinkPath } from '../../members/packaging/archive.js';
-import { packageRoot } from '../../members/packaging/contents.js';
-import { stableNodePath } from '../../util/macos.js';
-import { mainScriptPath } from '../../version.js';
+import { executableLinkPath } from '../../members/packaging/archive.ts';
+import { packageRoot } from '../../members/packaging/contents.ts';
+import { stableNodePath } from '../../util/macos.ts';
+import { mainScriptPath } from '../../version.ts';
 
 const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 

@@ -2,18 +2,18 @@
 
 import { join } from 'node:path';
 import { authorityState, readCertificate } from '#pki';
-import { portalArtifacts } from '../../artifacts/portal.js';
-import { readManagedCertificates } from '../../certificates/managed.js';
-import { pkiFolder } from '../../dir/layout.js';
-import type { Session } from '../../dir/session.js';
-import { readUpkeepResults } from '../../dir/upkeep-record.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import type { Plan } from '../../plan/plan.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.js';
-import { checkUnattendedLogin } from './login.js';
-import { checkRootJobDir } from './root-job.js';
+import { portalArtifacts } from '../../artifacts/portal.ts';
+import { readManagedCertificates } from '../../certificates/managed.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import type { Session } from '../../dir/session.ts';
+import { readUpkeepResults } from '../../dir/upkeep-record.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import { notRunFinding, observeTimerRun, runTimerNow } from './last-run.ts';
+import { checkUnattendedLogin } from './login.ts';
+import { checkRootJobDir } from './root-job.ts';
 import {
   canManageTimers,
   dirOfTimer,
@@ -28,7 +28,7 @@ import {
   timerStartsAtBoot,
   timerStopsAtLogout,
   timerUnitName,
-} from './timer.js';
+} from './timer.ts';
 
 type Place = Pick<Session, 'dir' | 'signal'>;
 

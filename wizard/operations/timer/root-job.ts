@@ -2,9 +2,9 @@
 
 import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { planFile } from '../../dir/layout.js';
-import { foreignOwner } from '../../dir/ownership.js';
-import type { Finding } from '../../util/errors/finding.js';
+import { planFile } from '../../dir/layout.ts';
+import { foreignOwner } from '../../dir/ownership.ts';
+import type { Finding } from '../../util/errors/finding.ts';
 
 const stickyBit = 0o1000;
 

@@ -6,13 +6,13 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded, upkeepUnits } from '#templates';
-import { pkiFolder, planFile } from '../../dir/layout.js';
-import { foreignOwner } from '../../dir/ownership.js';
-import { backupSettings, type Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { commandOn } from '../../util/errors/hints.js';
-import { isProtectedFromJobs } from '../../util/macos.js';
-import { ownCommand } from './own-command.js';
+import { pkiFolder, planFile } from '../../dir/layout.ts';
+import { foreignOwner } from '../../dir/ownership.ts';
+import { backupSettings, type Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { commandOn } from '../../util/errors/hints.ts';
+import { isProtectedFromJobs } from '../../util/macos.ts';
+import { ownCommand } from './own-command.ts';
 
 // The systemd timer that runs `quorate upkeep`: a system unit for root, otherwise a user unit.
 

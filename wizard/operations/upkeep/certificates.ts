@@ -1,25 +1,25 @@
 import { join } from 'node:path';
 import { authorityState, type Certificate, earlyRenewalTime, PkiError } from '#pki';
-import { issuerFolderOf } from '../../artifacts/issuer.js';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { readSigningCa } from '../../certificates/ca.js';
-import { firstToExpire } from '../../certificates/inventory/files.js';
-import { collectInventory } from '../../certificates/inventory/inventory.js';
+import { issuerFolderOf } from '../../artifacts/issuer.ts';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { readSigningCa } from '../../certificates/ca.ts';
+import { firstToExpire } from '../../certificates/inventory/files.ts';
+import { collectInventory } from '../../certificates/inventory/inventory.ts';
 import {
   filterDueForRenewal,
   isLeftBehind,
   type ManagedCertificate,
   readManagedCertificates,
-} from '../../certificates/managed.js';
-import { renewManagedCertificates } from '../../certificates/renew.js';
-import { issuedFolder, pkiFolder } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { serverCaFolder } from '../../dir/rotation-stage.js';
-import { hasCluster } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { reportExpiry } from './expiry.js';
-import { renewPortalCa } from './portal.js';
-import type { UpkeepJob, UpkeepTask } from './task.js';
+} from '../../certificates/managed.ts';
+import { renewManagedCertificates } from '../../certificates/renew.ts';
+import { issuedFolder, pkiFolder } from '../../dir/layout.ts';
+import { withLock } from '../../dir/lock.ts';
+import { serverCaFolder } from '../../dir/rotation-stage.ts';
+import { hasCluster } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { reportExpiry } from './expiry.ts';
+import { renewPortalCa } from './portal.ts';
+import type { UpkeepJob, UpkeepTask } from './task.ts';
 
 /**
  * Renews the certificates whose keys are in DIR and that have a third of their lifetime left. It reports those that

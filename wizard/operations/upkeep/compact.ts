@@ -3,13 +3,13 @@
 import * as z from 'zod';
 import type { EtcdClient } from '#cluster';
 import { dayMs } from '#pki';
-import type { Session } from '../../dir/session.js';
-import { StateSection } from '../../dir/state.js';
-import { withRootClient } from '../../members/client/client.js';
-import { compactTo, currentRevision } from '../../members/client/maintenance.js';
-import { hasHostUpkeep } from '../../plan/plan.js';
-import { isInFuture } from '../../util/clock-skew.js';
-import type { UpkeepJob, UpkeepTask } from './task.js';
+import type { Session } from '../../dir/session.ts';
+import { StateSection } from '../../dir/state.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { compactTo, currentRevision } from '../../members/client/maintenance.ts';
+import { hasHostUpkeep } from '../../plan/plan.ts';
+import { isInFuture } from '../../util/clock-skew.ts';
+import type { UpkeepJob, UpkeepTask } from './task.ts';
 
 const markSchema = z.object({ at: z.iso.datetime(), revision: z.int() });
 

@@ -1,12 +1,12 @@
 import type { EtcdClient } from '#cluster';
-import { withLock } from '../../dir/lock.js';
-import { isFragmented } from '../../doctor/metrics.js';
-import { withRootClient } from '../../members/client/client.js';
-import { alarmKinds, alarmTexts, defragmentSequentially } from '../../members/client/maintenance.js';
-import { respondingMembers } from '../../members/client/survey.js';
-import { clientUrl, hasHostUpkeep } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { UpkeepTask } from './task.js';
+import { withLock } from '../../dir/lock.ts';
+import { isFragmented } from '../../doctor/metrics.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { alarmKinds, alarmTexts, defragmentSequentially } from '../../members/client/maintenance.ts';
+import { respondingMembers } from '../../members/client/survey.ts';
+import { clientUrl, hasHostUpkeep } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { UpkeepTask } from './task.ts';
 
 /**
  * Throws if a member reports an alarm. Clearing an alarm deletes history or data, so that is left to the administrator.

@@ -1,8 +1,8 @@
 // Reports the certificates that are still due after upkeep has renewed what it can.
 
-import { describeEntry, formatWarnings, type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { UpkeepJob } from './task.js';
+import { describeEntry, formatWarnings, type InventoryEntry, needsRenewal } from '../../certificates/due.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { UpkeepJob } from './task.ts';
 
 function failsUpkeep(entry: InventoryEntry): boolean {
   if (!needsRenewal(entry) || entry.advisory === true) return false;

@@ -1,12 +1,12 @@
 import { withTimeout } from '#cluster';
-import { describeEndedGrant } from '../../access/end-dates.js';
-import { openHistoryFile } from '../../access/history/file.js';
-import { activeGrants, isOverdue } from '../../access/history/grants.js';
-import { openConnectionWarnings } from '../../access/restarts/messages.js';
-import { observeOwedRestarts } from '../../access/restarts/open-connections.js';
-import { isUnavailable, withRootClient } from '../../members/client/client.js';
-import { syncAccessFromDir } from '../credentials/grants.js';
-import type { UpkeepTask } from './task.js';
+import { describeEndedGrant } from '../../access/end-dates.ts';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { activeGrants, isOverdue } from '../../access/history/grants.ts';
+import { openConnectionWarnings } from '../../access/restarts/messages.ts';
+import { observeOwedRestarts } from '../../access/restarts/open-connections.ts';
+import { isUnavailable, withRootClient } from '../../members/client/client.ts';
+import { syncAccessFromDir } from '../credentials/grants.ts';
+import type { UpkeepTask } from './task.ts';
 
 const timeoutMs = 120_000;
 

@@ -1,16 +1,16 @@
-import { updateBundles } from '../../artifacts/bundles.js';
-import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { collectInventory } from '../../certificates/inventory/inventory.js';
-import { servedName } from '../../certificates/inventory/served.js';
-import { outdatedControlPlaneHosts } from '../../dir/control-plane.js';
-import { withLock } from '../../dir/lock.js';
-import { deliverChanges } from '../../members/rollout/deliver.js';
-import type { Member } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { deliverToControlPlane } from '../kubernetes/control-plane.js';
-import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.js';
-import { reportExpiry } from './expiry.js';
-import type { UpkeepJob, UpkeepTask } from './task.js';
+import { updateBundles } from '../../artifacts/bundles.ts';
+import { type InventoryEntry, needsRenewal } from '../../certificates/due.ts';
+import { collectInventory } from '../../certificates/inventory/inventory.ts';
+import { servedName } from '../../certificates/inventory/served.ts';
+import { outdatedControlPlaneHosts } from '../../dir/control-plane.ts';
+import { withLock } from '../../dir/lock.ts';
+import { deliverChanges } from '../../members/rollout/deliver.ts';
+import type { Member } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { deliverToControlPlane } from '../kubernetes/control-plane.ts';
+import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.ts';
+import { reportExpiry } from './expiry.ts';
+import type { UpkeepJob, UpkeepTask } from './task.ts';
 
 /**
  * Uploads certificates and revocation lists to the hosts that lack them, and reports members that do not use their

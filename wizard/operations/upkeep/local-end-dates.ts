@@ -2,20 +2,20 @@
 // it restarts a member.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { findRestartObstacle } from '../../access/restarts/close.js';
-import { type Restarter, UnattendedRestarts } from '../../access/unattended-restarts.js';
-import { unattendedRestart, withLock } from '../../dir/lock.js';
-import { readDirPlan } from '../../dir/plan-store.js';
-import { findEndDateProcess } from '../../dir/process-records.js';
-import { findRevokedUsersAndMembers } from '../../dir/revoked-holders.js';
-import type { Session } from '../../dir/session.js';
-import { withRootClient } from '../../members/client/client.js';
-import { rootTls } from '../../members/client/versions.js';
-import { restartSomeMembers } from '../../members/rollout/deliver.js';
-import { openWorkspace, reopenWorkspace, type Workspace } from '../../members/workspace.js';
-import { enforcerOf } from '../../plan/enforcer.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { findRestartObstacle } from '../../access/restarts/close.ts';
+import { type Restarter, UnattendedRestarts } from '../../access/unattended-restarts.ts';
+import { unattendedRestart, withLock } from '../../dir/lock.ts';
+import { readDirPlan } from '../../dir/plan-store.ts';
+import { findEndDateProcess } from '../../dir/process-records.ts';
+import { findRevokedUsersAndMembers } from '../../dir/revoked-holders.ts';
+import type { Session } from '../../dir/session.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { rootTls } from '../../members/client/versions.ts';
+import { restartSomeMembers } from '../../members/rollout/deliver.ts';
+import { openWorkspace, reopenWorkspace, type Workspace } from '../../members/workspace.ts';
+import { enforcerOf } from '../../plan/enforcer.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 const checkMs = 1_000;
 /** The plan and root's certificate are read again after this many checks, and after a failure. */

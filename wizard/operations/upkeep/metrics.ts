@@ -1,14 +1,14 @@
 import { Gauge, Registry } from 'prom-client';
-import { openHistoryFile } from '../../access/history/file.js';
-import { activeGrants, isOverdue } from '../../access/history/grants.js';
-import { keepsConnections } from '../../access/restarts/in-dir.js';
-import { observeOwedRestarts } from '../../access/restarts/open-connections.js';
-import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { overdueTasks } from '../../dir/upkeep-record.js';
-import { savedBackups } from '../../members/client/backup-files.js';
-import type { Workspace } from '../../members/workspace.js';
-import { enforcerOf } from '../../plan/enforcer.js';
-import type { Plan } from '../../plan/plan.js';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { activeGrants, isOverdue } from '../../access/history/grants.ts';
+import { keepsConnections } from '../../access/restarts/in-dir.ts';
+import { observeOwedRestarts } from '../../access/restarts/open-connections.ts';
+import { type InventoryEntry, needsRenewal } from '../../certificates/due.ts';
+import { overdueTasks } from '../../dir/upkeep-record.ts';
+import { savedBackups } from '../../members/client/backup-files.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { enforcerOf } from '../../plan/enforcer.ts';
+import type { Plan } from '../../plan/plan.ts';
 
 /** Renders backup and task metrics for the textfile collector of Prometheus' node exporter. */
 export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {

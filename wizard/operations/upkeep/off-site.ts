@@ -5,9 +5,9 @@ import { pipeline } from 'node:stream/promises';
 import { withTimeout } from '#cluster';
 import { privateMode } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { foreignOwner, type Owner } from '../../dir/ownership.js';
-import { encryptStream } from '../../members/packaging/age.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { foreignOwner, type Owner } from '../../dir/ownership.ts';
+import { encryptStream } from '../../members/packaging/age.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 export interface OffSiteCopyOptions {
   /** The shell command to run. `{name}` in it is replaced with the file's name. */

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { earlyRenewalTime, PkiError, readCertificate } from '#pki';
-import { synchronizePortal } from '../../access/records/synchronize.js';
-import { handlerOf } from '../../artifacts/kinds.js';
-import { portalArtifacts } from '../../artifacts/portal.js';
-import { readPkiState } from '../../artifacts/reference.js';
-import { ArtifactRunContext } from '../../artifacts/run-context.js';
-import { revokeCertificatesOfRemovedUsers } from '../credentials/revoke.js';
-import type { UpkeepJob } from './task.js';
+import { synchronizePortal } from '../../access/records/synchronize.ts';
+import { handlerOf } from '../../artifacts/kinds.ts';
+import { portalArtifacts } from '../../artifacts/portal.ts';
+import { readPkiState } from '../../artifacts/reference.ts';
+import { ArtifactRunContext } from '../../artifacts/run-context.ts';
+import { revokeCertificatesOfRemovedUsers } from '../credentials/revoke.ts';
+import type { UpkeepJob } from './task.ts';
 
 /**
  * Renews the portal's CA, which the portal reloads automatically, and records its issued certificates in the ledger.

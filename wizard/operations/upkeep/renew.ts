@@ -1,12 +1,12 @@
 // `quorate cert renew`: decides which certificates are renewed, in DIR and on kubeadm's hosts, and renews them.
 
 import type { LedgerEntry } from '#pki';
-import { probeMembers } from '../../access/probes/members.js';
-import { kitProbe } from '../../access/probes/users.js';
-import type { Verification } from '../../access/probes/verification.js';
-import { needsCaImport, requireCa } from '../../artifacts/missing-ca.js';
-import { type InventoryEntry, needsRenewal } from '../../certificates/due.js';
-import { collectInventory } from '../../certificates/inventory/inventory.js';
+import { probeMembers } from '../../access/probes/members.ts';
+import { kitProbe } from '../../access/probes/users.ts';
+import type { Verification } from '../../access/probes/verification.ts';
+import { needsCaImport, requireCa } from '../../artifacts/missing-ca.ts';
+import { type InventoryEntry, needsRenewal } from '../../certificates/due.ts';
+import { collectInventory } from '../../certificates/inventory/inventory.ts';
 import {
   type CertificateRef,
   filterDueForRenewal,
@@ -15,15 +15,15 @@ import {
   type ManagedCertificate,
   readCertificates,
   selectCertificatesByName,
-} from '../../certificates/managed.js';
-import { renewManagedCertificates } from '../../certificates/renew.js';
-import { findValidWithKey } from '../../certificates/revoking.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import { kitFiles } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { kitUsersOf, type Member } from '../../plan/plan.js';
-import { usageError } from '../../util/errors/usage.js';
-import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.js';
+} from '../../certificates/managed.ts';
+import { renewManagedCertificates } from '../../certificates/renew.ts';
+import { findValidWithKey } from '../../certificates/revoking.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { kitUsersOf, type Member } from '../../plan/plan.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.ts';
 
 /** Selects the certificates to renew. Without `names` or `all`, it selects those that are due. */
 export interface RenewalRequest {
@@ -186,7 +186,7 @@ async function renewOnHosts(
     report.warn(`${describeHosts(members)} were not renewed: add --yes`);
     return undefined;
   }
-  const { renewKubeadmCertificates } = await import('../kubernetes/kubeadm-certificates.js');
+  const { renewKubeadmCertificates } = await import('../kubernetes/kubeadm-certificates.ts');
   const renewed: RenewedHostCertificate[] = [];
   for (const member of members) {
     renewed.push(...(await renewKubeadmCertificates(workspace, member, days)));

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { authorityFiles, type CrlState, pathExists, readCertificate } from '#pki';
-import { dueTime } from '../../certificates/due.js';
-import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import { pkiFolder } from '../../dir/layout.js';
-import { isInFuture } from '../../util/clock-skew.js';
-import type { UpkeepTask } from './task.js';
+import { dueTime } from '../../certificates/due.ts';
+import { inspectCrlCopies, updateCrl } from '../../certificates/revoking.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import { isInFuture } from '../../util/clock-skew.ts';
+import type { UpkeepTask } from './task.ts';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */
 export const renewCrl: UpkeepTask = async ({ workspace, did }) => {

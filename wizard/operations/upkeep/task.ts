@@ -1,4 +1,4 @@
-import type { Workspace } from '../../members/workspace.js';
+import type { Workspace } from '../../members/workspace.ts';
 
 /** The context of an upkeep task. */
 export interface UpkeepJob {

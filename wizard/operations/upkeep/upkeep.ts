@@ -1,4 +1,4 @@
-import type { Session } from '../../dir/session.js';
+import type { Session } from '../../dir/session.ts';
 import {
   readUpkeepResults,
   type UpkeepResult,
@@ -7,18 +7,18 @@ import {
   upkeepTaskNames,
   upkeepTasksOf,
   writeUpkeepResults,
-} from '../../dir/upkeep-record.js';
-import type { Workspace } from '../../members/workspace.js';
-import { withDir } from '../../util/errors/hints.js';
-import { beginWork } from '../../util/errors/work.js';
-import { backupTask } from './backups.js';
-import { renewCertificates } from './certificates.js';
-import { compactionTask } from './compact.js';
-import { defragmentationTask } from './defragment.js';
-import { revokeExpiredGrants } from './grants.js';
-import { deliverCertificates } from './hosts.js';
-import { renewCrl } from './revocations.js';
-import type { UpkeepJob, UpkeepTask } from './task.js';
+} from '../../dir/upkeep-record.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { withDir } from '../../util/errors/hints.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { backupTask } from './backups.ts';
+import { renewCertificates } from './certificates.ts';
+import { compactionTask } from './compact.ts';
+import { defragmentationTask } from './defragment.ts';
+import { revokeExpiredGrants } from './grants.ts';
+import { deliverCertificates } from './hosts.ts';
+import { renewCrl } from './revocations.ts';
+import type { UpkeepJob, UpkeepTask } from './task.ts';
 
 const tasks: Readonly<Record<UpkeepTaskName, UpkeepTask>> = {
   backups: backupTask,

@@ -8,10 +8,10 @@ import {
   type KeyLayout,
   mayIncludeScope,
   usablePart,
-} from '../../artifacts/application-prefix.js';
-import { type ApplicationUser, applications } from '../../plan/applications.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import { WizardError } from '../../util/errors/errors.js';
+} from '../../artifacts/application-prefix.ts';
+import { type ApplicationUser, applications } from '../../plan/applications.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 const refusal = (what: string, hint: string): WizardError => new WizardError('answer-refused', what, { hint });
 

@@ -1,11 +1,11 @@
 // Finds the prefixes in which an application already has keys.
 
 import type { EtcdClient } from '#cluster';
-import { readKeys, readKeysInRanges } from '../../members/client/key-names.js';
-import type { EffectivePermissions } from '../../members/client/permissions.js';
-import type { ApplicationName } from '../../plan/applications.js';
-import { prefixEnd } from '../../plan/permissions.js';
-import { mapConcurrent } from '../../util/concurrent.js';
+import { readKeys, readKeysInRanges } from '../../members/client/key-names.ts';
+import type { EffectivePermissions } from '../../members/client/permissions.ts';
+import type { ApplicationName } from '../../plan/applications.ts';
+import { prefixEnd } from '../../plan/permissions.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
 
 /**
  * Matches Patroni's key `NAMESPACE/SCOPE/initialize`, which has no lease and so remains while Patroni is down. With

@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { readTextIfPresent } from '#pki';
-import { signsIn } from '../../access/passwords.js';
-import { type KitCheck, testKit } from '../../access/try-kit.js';
-import { parseApplicationSettings } from '../../artifacts/application-settings.js';
-import { applicationNames, applications } from '../../plan/applications.js';
-import type { KitFolder } from './kit-folder.js';
+import { signsIn } from '../../access/passwords.ts';
+import { type KitCheck, testKit } from '../../access/try-kit.ts';
+import { parseApplicationSettings } from '../../artifacts/application-settings.ts';
+import { applicationNames, applications } from '../../plan/applications.ts';
+import type { KitFolder } from './kit-folder.ts';
 
 /** Returns a failed check for each settings file whose password the store rejects. */
 async function testSettingsLogins(

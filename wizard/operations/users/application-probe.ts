@@ -9,19 +9,19 @@ import {
   type ProbedMember,
   probeTimeoutMs,
   withNewConnection,
-} from '../../access/probes/members.js';
-import { kitProbe, readRolesAt } from '../../access/probes/users.js';
-import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.js';
-import { applicationFiles } from '../../artifacts/application-kit.js';
-import { keyLayouts, usablePart } from '../../artifacts/application-prefix.js';
-import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.js';
-import { kitFolder } from '../../dir/layout.js';
-import { fetchPage, type TlsCredentials } from '../../members/client/pages.js';
-import { type EffectivePermissions, readRolePermissions } from '../../members/client/permissions.js';
-import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.js';
-import { prefixEnd } from '../../plan/permissions.js';
-import { clientUrl, type User } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
+} from '../../access/probes/members.ts';
+import { kitProbe, readRolesAt } from '../../access/probes/users.ts';
+import { confirmed, type Outcome, refuted, unverified } from '../../access/probes/verification.ts';
+import { applicationFiles } from '../../artifacts/application-kit.ts';
+import { keyLayouts, usablePart } from '../../artifacts/application-prefix.ts';
+import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.ts';
+import { kitFolder } from '../../dir/layout.ts';
+import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
+import { type EffectivePermissions, readRolePermissions } from '../../members/client/permissions.ts';
+import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.ts';
+import { prefixEnd } from '../../plan/permissions.ts';
+import { clientUrl, type User } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
 
 interface Attempt extends Pick<ApplicationSettings, 'username' | 'password'> {
   readonly user: ApplicationUser;

@@ -22,21 +22,21 @@ import {
   shortFingerprint,
   subjectValues,
 } from '#pki';
-import { readStoredCsr } from '../../artifacts/kinds/certificate.js';
-import { requireRevocationRecords } from '../../dir/compromised-keys.js';
-import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import { type Plan, usersOf } from '../../plan/plan.js';
-import { userNameRule } from '../../plan/rules.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { beginWork } from '../../util/errors/work.js';
-import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import { hasRevokedKit } from '../credentials/certificates.js';
-import { type AddedUsers, addUsers } from './add.js';
-import type { UserRequest } from './new-user.js';
-import { invalidAnswerError } from './refusals.js';
+import { readStoredCsr } from '../../artifacts/kinds/certificate.ts';
+import { requireRevocationRecords } from '../../dir/compromised-keys.ts';
+import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import { type Plan, usersOf } from '../../plan/plan.ts';
+import { userNameRule } from '../../plan/rules.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { quoteIfNeeded, quoteValue } from '../../util/format.ts';
+import { hasRevokedKit } from '../credentials/certificates.ts';
+import { type AddedUsers, addUsers } from './add.ts';
+import type { UserRequest } from './new-user.ts';
+import { invalidAnswerError } from './refusals.ts';
 
 interface Approval {
   /** The parsed request. It is not read again, so exactly what was shown is approved. */

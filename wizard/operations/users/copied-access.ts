@@ -1,15 +1,15 @@
 // Decides the access of new users who are described by another user, or by the rows of a file. Pure.
 
-import { reportAccess } from '../../access/desired/report.js';
-import { invitedUsersOf, rootUserAndRole } from '../../plan/plan.js';
-import { activeRoles, earlierEndDate, endDatesOf, namesEndDate, parseExpiry, toPlanExpiry } from '../../plan/until.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { didYouMean } from '../../util/nearest.js';
-import { findLaterDecision, givesAccess, type Invitee, withFirstEndDate } from './invitees.js';
-import type { UserGrants } from './new-user.js';
-import { invalidAnswerError } from './refusals.js';
-import type { AccessState } from './state.js';
+import { reportAccess } from '../../access/desired/report.ts';
+import { invitedUsersOf, rootUserAndRole } from '../../plan/plan.ts';
+import { activeRoles, earlierEndDate, endDatesOf, namesEndDate, parseExpiry, toPlanExpiry } from '../../plan/until.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { findLaterDecision, givesAccess, type Invitee, withFirstEndDate } from './invitees.ts';
+import type { UserGrants } from './new-user.ts';
+import { invalidAnswerError } from './refusals.ts';
+import type { AccessState } from './state.ts';
 
 /**
  * Returns the roles that a user has now, with their end dates.

@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { currentUsername } from '#pki';
-import { byName } from '../../access/desired/facts.js';
-import type { NewAccessEvent } from '../../access/history/events.js';
-import type { RoleGrant } from '../../access/history/grants.js';
-import type { PlanEdit } from '../../dir/plan-draft.js';
+import { byName } from '../../access/desired/facts.ts';
+import type { NewAccessEvent } from '../../access/history/events.ts';
+import type { RoleGrant } from '../../access/history/grants.ts';
+import type { PlanEdit } from '../../dir/plan-draft.ts';
 import {
   coversPermissions,
   fromPlanPermission,
@@ -13,7 +13,7 @@ import {
   noPermissions,
   type Permission,
   toEffectivePermissions,
-} from '../../members/client/permissions.js';
+} from '../../members/client/permissions.ts';
 import {
   withoutRole,
   withoutUser,
@@ -21,12 +21,12 @@ import {
   withRole,
   withUserFields,
   withUsers,
-} from '../../plan/edit-text.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import type { Role, User } from '../../plan/plan.js';
-import { endDatesOf, grantExpiry, parseExpiry, toPlanExpiry } from '../../plan/until.js';
-import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.js';
-import { type AccessState, differsFromPlan, holdersOf } from './state.js';
+} from '../../plan/edit-text.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import type { Role, User } from '../../plan/plan.ts';
+import { endDatesOf, grantExpiry, parseExpiry, toPlanExpiry } from '../../plan/until.ts';
+import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.ts';
+import { type AccessState, differsFromPlan, holdersOf } from './state.ts';
 
 /**
  * A change to users and roles. It records the plan's change and the store's change separately, because a role may have been changed with etcdctl.

@@ -1,21 +1,21 @@
 // The guard that lets an end date move later only on request, whichever command has made the decision. Pure.
 
-import type { AccessDifference } from '../../access/access-difference.js';
-import { compareAccess, type DatedAccess, type DatedRole } from '../../access/comparison.js';
-import { reportAccess } from '../../access/desired/report.js';
-import { isAfterRemoval } from '../../access/desired/user.js';
-import { differencesOf, endOf, heldRoles } from '../../access/difference.js';
-import { grantsFromHistory } from '../../access/history/grants.js';
-import { effectiveRolePermissions } from '../../access/users-and-roles.js';
-import { type Permission, toEffectivePermissions } from '../../members/client/permissions.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { earlierEndDate, formatEndDate, grantExpiry, noEndDate, toPlanExpiry } from '../../plan/until.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import type { AccessDecision } from './decision.js';
-import { isSameRange } from './prefixes.js';
-import { invalidAnswerError } from './refusals.js';
-import { type AccessState, findLeftoverRoles } from './state.js';
+import type { AccessDifference } from '../../access/access-difference.ts';
+import { compareAccess, type DatedAccess, type DatedRole } from '../../access/comparison.ts';
+import { reportAccess } from '../../access/desired/report.ts';
+import { isAfterRemoval } from '../../access/desired/user.ts';
+import { differencesOf, endOf, heldRoles } from '../../access/difference.ts';
+import { grantsFromHistory } from '../../access/history/grants.ts';
+import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
+import { type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { earlierEndDate, formatEndDate, grantExpiry, noEndDate, toPlanExpiry } from '../../plan/until.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import type { AccessDecision } from './decision.ts';
+import { isSameRange } from './prefixes.ts';
+import { invalidAnswerError } from './refusals.ts';
+import { type AccessState, findLeftoverRoles } from './state.ts';
 
 /** An end date in the plan's format. Undefined stands for permanent access. */
 type Until = string | undefined;

@@ -4,22 +4,22 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { listFolder, PkiError, pathExists, readCertificates, readClientFiles, stateOf } from '#pki';
-import { checkGatewayUsers, checkNamelessCertificate } from '../../access/probes/gateway-user.js';
-import { type Probe, tryRead } from '../../access/probes/members.js';
-import { tryCertificateSignIn } from '../../access/probes/users.js';
-import { needsCaImport } from '../../artifacts/missing-ca.js';
-import { recordFoundCertificates } from '../../certificates/ca-history.js';
-import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.js';
-import { withDirLedger } from '../../dir/authority.js';
-import { issuedFolder } from '../../dir/layout.js';
-import { connectToMembers, readAdminTls } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import { withGrants, withRole, withUser } from '../../plan/edit-text.js';
-import type { Plan, Role } from '../../plan/plan.js';
-import { mapConcurrent } from '../../util/concurrent.js';
-import { distinctClients, readClientCertificates } from '../adopt/clients.js';
-import { type ObservedPort, observePorts } from '../adopt/presented.js';
-import { changePlan } from '../change-plan.js';
+import { checkGatewayUsers, checkNamelessCertificate } from '../../access/probes/gateway-user.ts';
+import { type Probe, tryRead } from '../../access/probes/members.ts';
+import { tryCertificateSignIn } from '../../access/probes/users.ts';
+import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { recordFoundCertificates } from '../../certificates/ca-history.ts';
+import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.ts';
+import { withDirLedger } from '../../dir/authority.ts';
+import { issuedFolder } from '../../dir/layout.ts';
+import { connectToMembers, readAdminTls } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { withGrants, withRole, withUser } from '../../plan/edit-text.ts';
+import type { Plan, Role } from '../../plan/plan.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { distinctClients, readClientCertificates } from '../adopt/clients.ts';
+import { type ObservedPort, observePorts } from '../adopt/presented.ts';
+import { changePlan } from '../change-plan.ts';
 
 export interface ExistingClient extends KnownClient {
   readonly state: 'valid' | 'expired' | 'revoked';

@@ -2,28 +2,28 @@
 // Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type RoleReport, reportAccess, type UserReport } from '../../access/desired/report.js';
-import { endOf } from '../../access/difference.js';
-import { toPlanPermission } from '../../access/export.js';
-import { approvedUsers } from '../../access/history/log.js';
-import { effectiveRolePermissions } from '../../access/users-and-roles.js';
+import { type RoleReport, reportAccess, type UserReport } from '../../access/desired/report.ts';
+import { endOf } from '../../access/difference.ts';
+import { toPlanPermission } from '../../access/export.ts';
+import { approvedUsers } from '../../access/history/log.ts';
+import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
 import {
   coversPermissions,
   fromPlanPermission,
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../../members/client/permissions.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import { rootUserAndRole, usersOf } from '../../plan/plan.js';
-import { earlierEndDate, grantExpiry, namesEndDate, toPlanExpiry } from '../../plan/until.js';
-import type { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import { didYouMean } from '../../util/nearest.js';
-import { AccessDecision } from './decision.js';
-import { presentEndOfPermission, presentEndOfRole, refuseEndedAccess } from './end-dates.js';
-import { allowsWriting, ownRoleName, ownRolesOf } from './own-role.js';
+} from '../../members/client/permissions.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import { rootUserAndRole, usersOf } from '../../plan/plan.ts';
+import { earlierEndDate, grantExpiry, namesEndDate, toPlanExpiry } from '../../plan/until.ts';
+import type { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded, quoteValue } from '../../util/format.ts';
+import { didYouMean } from '../../util/nearest.ts';
+import { AccessDecision } from './decision.ts';
+import { presentEndOfPermission, presentEndOfRole, refuseEndedAccess } from './end-dates.ts';
+import { allowsWriting, ownRoleName, ownRolesOf } from './own-role.ts';
 import {
   conflictHint,
   describePermissions,
@@ -31,9 +31,9 @@ import {
   isSameRange,
   rightsIn,
   withoutStoredPermissions,
-} from './prefixes.js';
-import { invalidAnswerError, requireRole } from './refusals.js';
-import type { AccessState } from './state.js';
+} from './prefixes.ts';
+import { invalidAnswerError, requireRole } from './refusals.ts';
+import type { AccessState } from './state.ts';
 
 export interface GrantRequest {
   readonly user: string;

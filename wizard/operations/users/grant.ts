@@ -1,18 +1,18 @@
 // `user grant` and `user revoke`, for the commands and the library. Both are safe to repeat, and the caller must hold
 // DIR's lock.
 
-import type { AccessFacts } from '../../access/desired/facts.js';
-import type { RoleReport } from '../../access/desired/report.js';
-import { endOf, heldRoles } from '../../access/difference.js';
-import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.js';
-import { isOverdue } from '../../access/history/grants.js';
-import { type Probe, probeMembers } from '../../access/probes/members.js';
-import { readRolesAt, userRolesProbe } from '../../access/probes/users.js';
-import { refuted, type Verification } from '../../access/probes/verification.js';
-import { oweInDir } from '../../access/restarts/in-dir.js';
-import { inheritedEndDate, resultingAccess, type UserAccess } from '../../access/resulting.js';
-import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
-import type { Reporter } from '../../dir/session.js';
+import type { AccessFacts } from '../../access/desired/facts.ts';
+import type { RoleReport } from '../../access/desired/report.ts';
+import { endOf, heldRoles } from '../../access/difference.ts';
+import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.ts';
+import { isOverdue } from '../../access/history/grants.ts';
+import { type Probe, probeMembers } from '../../access/probes/members.ts';
+import { readRolesAt, userRolesProbe } from '../../access/probes/users.ts';
+import { refuted, type Verification } from '../../access/probes/verification.ts';
+import { oweInDir } from '../../access/restarts/in-dir.ts';
+import { inheritedEndDate, resultingAccess, type UserAccess } from '../../access/resulting.ts';
+import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.ts';
+import type { Reporter } from '../../dir/session.ts';
 import {
   type EffectivePermissions,
   intersectPermissions,
@@ -20,19 +20,19 @@ import {
   subtractPermissions,
   toEffectivePermissions,
   unionPermissions,
-} from '../../members/client/permissions.js';
-import type { Workspace } from '../../members/workspace.js';
-import { certificateLimit } from '../../plan/enforcer.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { activeRoles, earlierEndDate, namesEndDate } from '../../plan/until.js';
-import { command } from '../../util/errors/hints.js';
-import { formatNames, quoteIfNeeded } from '../../util/format.js';
-import { requireVerifiedEnd } from '../credentials/unverified.js';
-import { type ConfirmShortening, commitDecision, requireInStore, type WrittenDecision } from './commit.js';
-import { decideGrant, decideRevocation, type GrantRequest, hasEndDatesFor } from './grant-decisions.js';
-import { findKitFault } from './issued-kit.js';
-import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.js';
-import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.js';
+} from '../../members/client/permissions.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { certificateLimit } from '../../plan/enforcer.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { activeRoles, earlierEndDate, namesEndDate } from '../../plan/until.ts';
+import { command } from '../../util/errors/hints.ts';
+import { formatNames, quoteIfNeeded } from '../../util/format.ts';
+import { requireVerifiedEnd } from '../credentials/unverified.ts';
+import { type ConfirmShortening, commitDecision, requireInStore, type WrittenDecision } from './commit.ts';
+import { decideGrant, decideRevocation, type GrantRequest, hasEndDatesFor } from './grant-decisions.ts';
+import { findKitFault } from './issued-kit.ts';
+import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.ts';
+import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.ts';
 
 export interface GrantResult extends WrittenDecision {
   /** The earliest end date of what was granted, in the plan's format. */

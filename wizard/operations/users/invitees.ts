@@ -1,20 +1,20 @@
 // Decides what an invitation changes. Pure.
 
-import { endOf } from '../../access/difference.js';
-import type { Owner } from '../../access/history/log.js';
-import { unloggedUser } from '../../access/history/log.js';
-import { resultingAccess, type UserAccess } from '../../access/resulting.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import { rootUserAndRole, type User } from '../../plan/plan.js';
-import { activeRoles, endDatesOf, grantExpiry, namesEndDate, parseExpiry } from '../../plan/until.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../util/format.js';
-import { nameOwnedError, refuseLookAlikes } from '../credentials/name-owner.js';
-import { AccessDecision } from './decision.js';
-import { haveSameRoles, mergeUser, requireValidName } from './new-user.js';
-import { ownRolesOf, resolveRoles } from './own-role.js';
-import { invalidAnswerError, requireUser } from './refusals.js';
-import type { AccessState } from './state.js';
+import { endOf } from '../../access/difference.ts';
+import type { Owner } from '../../access/history/log.ts';
+import { unloggedUser } from '../../access/history/log.ts';
+import { resultingAccess, type UserAccess } from '../../access/resulting.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import { rootUserAndRole, type User } from '../../plan/plan.ts';
+import { activeRoles, endDatesOf, grantExpiry, namesEndDate, parseExpiry } from '../../plan/until.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { nameOwnedError, refuseLookAlikes } from '../credentials/name-owner.ts';
+import { AccessDecision } from './decision.ts';
+import { haveSameRoles, mergeUser, requireValidName } from './new-user.ts';
+import { ownRolesOf, resolveRoles } from './own-role.ts';
+import { invalidAnswerError, requireUser } from './refusals.ts';
+import type { AccessState } from './state.ts';
 
 export interface Invitee {
   readonly name: string;

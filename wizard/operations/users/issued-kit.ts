@@ -2,15 +2,15 @@
 
 import { join } from 'node:path';
 import { inspectCertificate, pathExists } from '#pki';
-import { openHistoryFile } from '../../access/history/file.js';
-import { summarizeHistory } from '../../access/history/log.js';
-import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.js';
-import { kitFiles, kitFolder } from '../../dir/layout.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type User, usersOf } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { hasRevokedKit } from '../credentials/certificates.js';
-import { invalidAnswerError, requireUser } from './refusals.js';
+import { openHistoryFile } from '../../access/history/file.ts';
+import { summarizeHistory } from '../../access/history/log.ts';
+import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.ts';
+import { kitFiles, kitFolder } from '../../dir/layout.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type User, usersOf } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { hasRevokedKit } from '../credentials/certificates.ts';
+import { invalidAnswerError, requireUser } from './refusals.ts';
 
 export interface IssuedKit {
   readonly user: User;

@@ -3,13 +3,13 @@ import { basename, join } from 'node:path';
 import { Decrypter, Encrypter } from 'age-encryption';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, writeNewFile } from '#pki';
-import { applicationFiles } from '../../artifacts/application-kit.js';
-import { removeRelocation } from '../../artifacts/kit-relocation.js';
-import { kitFiles } from '../../dir/layout.js';
-import { generatePassword } from '../../dir/passwords.js';
-import { applicationNames } from '../../plan/applications.js';
-import { userNameRule } from '../../plan/rules.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { applicationFiles } from '../../artifacts/application-kit.ts';
+import { removeRelocation } from '../../artifacts/kit-relocation.ts';
+import { kitFiles } from '../../dir/layout.ts';
+import { generatePassword } from '../../dir/passwords.ts';
+import { applicationNames } from '../../plan/applications.ts';
+import { userNameRule } from '../../plan/rules.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 // Packs a client kit into one file: JSON with the contents of the kit's files, encrypted with age. `age -d` can open it
 // too.

@@ -4,9 +4,9 @@ import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { zipSync } from 'fflate';
 import { pathExists, privateMode, writeNewFile } from '#pki';
-import { privateFolderMode } from '../../artifacts/artifact.js';
-import { packCompressedTar } from '../../members/packaging/tar.js';
-import { kitPaths } from './kit-archive.js';
+import { privateFolderMode } from '../../artifacts/artifact.ts';
+import { packCompressedTar } from '../../members/packaging/tar.ts';
+import { kitPaths } from './kit-archive.ts';
 
 export type ArchiveFormat = 'tar.gz' | 'zip';
 

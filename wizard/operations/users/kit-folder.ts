@@ -2,11 +2,11 @@ import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { privateMode, readExistingKeyPair, readText, readTextIfPresent, replaceFile, writeNewFile } from '#pki';
 import { kitLoader, kitLoaderFile, kitLoginLine, kitPreamble, quoteShell, quoteShellIfNeeded } from '#templates';
-import { removeKitLookup } from '../../artifacts/kit-location.js';
-import { removeRelocation } from '../../artifacts/kit-relocation.js';
-import { userNameRule } from '../../plan/rules.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { quoteValue } from '../../util/format.js';
+import { removeKitLookup } from '../../artifacts/kit-location.ts';
+import { removeRelocation } from '../../artifacts/kit-relocation.ts';
+import { userNameRule } from '../../plan/rules.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { quoteValue } from '../../util/format.ts';
 
 /** A client kit on the user's machine. Paths are absolute. */
 export interface KitFolder {

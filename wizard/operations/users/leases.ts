@@ -1,7 +1,7 @@
 import { coversIntervals, type EtcdClient, formatHexId, keyToLatin1, type LeaseInfo } from '#cluster';
-import { formatKey } from '../../access/format-keys.js';
-import type { EffectivePermissions } from '../../members/client/permissions.js';
-import { mapConcurrent } from '../../util/concurrent.js';
+import { formatKey } from '../../access/format-keys.ts';
+import type { EffectivePermissions } from '../../members/client/permissions.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
 
 /** The most leases to check, since each takes a request. */
 const maxLeases = 1_000;

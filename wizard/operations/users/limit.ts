@@ -1,17 +1,17 @@
 // The guard that limits a command's effect to its arguments, whatever else the plan says. Pure.
 
-import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.js';
+import { effectiveRolePermissions, effectiveUserPermissions } from '../../access/users-and-roles.ts';
 import {
   coversPermissions,
   type EffectivePermissions,
   type Permission,
   toEffectivePermissions,
   unionPermissions,
-} from '../../members/client/permissions.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import type { AccessDecision } from './decision.js';
-import { rightsIn } from './prefixes.js';
-import { holdersOf } from './state.js';
+} from '../../members/client/permissions.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import type { AccessDecision } from './decision.ts';
+import { rightsIn } from './prefixes.ts';
+import { holdersOf } from './state.ts';
 
 /**
  * Removes from the decision every permission and grant that would give a user access beyond `decision.allowed`. Access

@@ -1,21 +1,21 @@
 // Turns a request for a user into that user's entry in the plan. Pure.
 
 import { isDeepStrictEqual } from 'node:util';
-import { type ApplicationName, applicationNames, applications, isGatewayUser } from '../../plan/applications.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import { invitedUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.js';
-import { rolePresets } from '../../plan/presets.js';
-import { userNameRule } from '../../plan/rules.js';
-import { endDatesOf, grantExpiry, namesEndDate } from '../../plan/until.js';
-import type { NextStep } from '../../util/errors/hints.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import { quoteIfNeeded, quoteValue } from '../../util/format.js';
-import { AccessDecision } from './decision.js';
-import { refuseEndedAccess } from './end-dates.js';
-import { resolveRoles } from './own-role.js';
-import { invalidAnswerError } from './refusals.js';
-import type { AccessState } from './state.js';
+import { type ApplicationName, applicationNames, applications, isGatewayUser } from '../../plan/applications.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import { invitedUsersOf, type Plan, rootUserAndRole, type User } from '../../plan/plan.ts';
+import { rolePresets } from '../../plan/presets.ts';
+import { userNameRule } from '../../plan/rules.ts';
+import { endDatesOf, grantExpiry, namesEndDate } from '../../plan/until.ts';
+import type { NextStep } from '../../util/errors/hints.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { quoteIfNeeded, quoteValue } from '../../util/format.ts';
+import { AccessDecision } from './decision.ts';
+import { refuseEndedAccess } from './end-dates.ts';
+import { resolveRoles } from './own-role.ts';
+import { invalidAnswerError } from './refusals.ts';
+import type { AccessState } from './state.ts';
 
 /** The roles of one user, with the end dates of those that have one. Without `until`, an existing user keeps theirs. */
 export interface UserGrants extends Pick<User, 'roles' | 'until'> {

@@ -1,17 +1,17 @@
 // Handles an adopted etcd without --client-cert-auth, which identifies users only by password.
 
-import { byName } from '../../access/desired/facts.js';
-import { signsIn } from '../../access/passwords.js';
-import { isAdopted } from '../../dir/adoption.js';
-import { withRootClient } from '../../members/client/client.js';
-import type { Workspace } from '../../members/workspace.js';
-import type { User } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { ignoresCertificateNames } from '../adopt/behaviour.js';
-import { type UserRequest, usesGateway } from './new-user.js';
-import { invalidAnswerError } from './refusals.js';
-import { type AccessState, requireStore } from './state.js';
+import { byName } from '../../access/desired/facts.ts';
+import { signsIn } from '../../access/passwords.ts';
+import { isAdopted } from '../../dir/adoption.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import type { User } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { ignoresCertificateNames } from '../adopt/behaviour.ts';
+import { type UserRequest, usesGateway } from './new-user.ts';
+import { invalidAnswerError } from './refusals.ts';
+import { type AccessState, requireStore } from './state.ts';
 
 const flagHint = 'restart the members with --client-cert-auth and --trusted-ca-file';
 

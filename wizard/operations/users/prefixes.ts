@@ -1,7 +1,7 @@
 // Adds and removes permissions by their exact ranges, as the store does. Pure.
 
-import { toPlanPermission } from '../../access/export.js';
-import { formatPermissions } from '../../access/format-keys.js';
+import { toPlanPermission } from '../../access/export.ts';
+import { formatPermissions } from '../../access/format-keys.ts';
 import {
   coversPermissions,
   type EffectivePermissions,
@@ -10,11 +10,11 @@ import {
   noPermissions,
   type Permission,
   toEffectivePermissions,
-} from '../../members/client/permissions.js';
-import type { PlanPermission } from '../../plan/permissions.js';
-import type { Access } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteValue } from '../../util/format.js';
+} from '../../members/client/permissions.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
+import type { Access } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteValue } from '../../util/format.ts';
 
 export const rightsIn = (permissions: readonly PlanPermission[]): EffectivePermissions =>
   toEffectivePermissions(permissions.map(fromPlanPermission));

@@ -1,10 +1,10 @@
 // Errors and lookups that the commands for users and roles share.
 
-import { type Plan, type Role, type User, usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { quoteValue } from '../../util/format.js';
-import { didYouMean } from '../../util/nearest.js';
+import { type Plan, type Role, type User, usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { quoteValue } from '../../util/format.ts';
+import { didYouMean } from '../../util/nearest.ts';
 
 export const invalidAnswerError = (what: string, hint: string): WizardError =>
   new WizardError('answer-refused', what, { hint });

@@ -13,9 +13,9 @@ import {
   writeKeyAndCsr,
   writeNewFile,
 } from '#pki';
-import { keepOutOfGit } from '../../dir/secret-outputs.js';
-import { userNameRule } from '../../plan/rules.js';
-import { WizardError } from '../../util/errors/errors.js';
+import { keepOutOfGit } from '../../dir/secret-outputs.ts';
+import { userNameRule } from '../../plan/rules.ts';
+import { WizardError } from '../../util/errors/errors.ts';
 
 export interface AccessRequestOptions {
   readonly name: string;

@@ -1,19 +1,19 @@
 // Keeps former users from gaining the access of new users with the same names.
 
-import { refuseReadmission } from '../../access/probes/readmission.js';
-import { confirmRevocations, expectRejection } from '../../access/probes/revocations.js';
-import { resultingAccess } from '../../access/resulting.js';
-import { requireCa } from '../../artifacts/missing-ca.js';
-import { requireRevocationRecords } from '../../dir/compromised-keys.js';
-import type { Workspace } from '../../members/workspace.js';
-import { type Plan, type User, usersOf } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { formatNames } from '../../util/format.js';
-import { revokedCertificatesOf } from '../credentials/certificates.js';
-import { printRevokedUsers } from '../credentials/reconcile-report.js';
-import { revokeFormerHolders } from '../credentials/revoke.js';
-import { deliverRevocations } from '../deliver-certificates.js';
-import type { AccessDecision } from './decision.js';
+import { refuseReadmission } from '../../access/probes/readmission.ts';
+import { confirmRevocations, expectRejection } from '../../access/probes/revocations.ts';
+import { resultingAccess } from '../../access/resulting.ts';
+import { requireCa } from '../../artifacts/missing-ca.ts';
+import { requireRevocationRecords } from '../../dir/compromised-keys.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { type Plan, type User, usersOf } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { formatNames } from '../../util/format.ts';
+import { revokedCertificatesOf } from '../credentials/certificates.ts';
+import { printRevokedUsers } from '../credentials/reconcile-report.ts';
+import { revokeFormerHolders } from '../credentials/revoke.ts';
+import { deliverRevocations } from '../deliver-certificates.ts';
+import type { AccessDecision } from './decision.ts';
 
 export function usersWithFirstKit(before: Plan, users: readonly User[]): readonly User[] {
   const withKit = new Set(usersOf(before).flatMap(({ name, key }) => (key === 'existing' ? [] : name)));

@@ -1,14 +1,14 @@
 // What `role add`, `role grant`, `role revoke` and `role remove` change, or why they are refused. Pure.
 
-import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../members/client/permissions.js';
-import { type Role, rootUserAndRole } from '../../plan/plan.js';
-import type { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { pluralize, quoteIfNeeded } from '../../util/format.js';
-import { AccessDecision } from './decision.js';
-import { conflictHint, describePermissions, findConflicts, rightsIn } from './prefixes.js';
-import { invalidAnswerError, requireRole } from './refusals.js';
-import { type AccessState, holdersOf, requireStore } from './state.js';
+import { arePermissionsEqual, type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
+import { type Role, rootUserAndRole } from '../../plan/plan.ts';
+import type { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { pluralize, quoteIfNeeded } from '../../util/format.ts';
+import { AccessDecision } from './decision.ts';
+import { conflictHint, describePermissions, findConflicts, rightsIn } from './prefixes.ts';
+import { invalidAnswerError, requireRole } from './refusals.ts';
+import { type AccessState, holdersOf, requireStore } from './state.ts';
 
 const maxHoldersShown = 10;
 

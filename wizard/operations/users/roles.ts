@@ -1,10 +1,10 @@
 // Creates, changes and removes one role. Each operation is safe to repeat, and the caller must hold DIR's lock.
 
-import type { Workspace } from '../../members/workspace.js';
-import { isFilesOnly, type Role } from '../../plan/plan.js';
-import { commitDecision, requireInStore, type WrittenDecision } from './commit.js';
-import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.js';
-import { readAccessState, requireStoreOnceStarted } from './state.js';
+import type { Workspace } from '../../members/workspace.ts';
+import { isFilesOnly, type Role } from '../../plan/plan.ts';
+import { commitDecision, requireInStore, type WrittenDecision } from './commit.ts';
+import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.ts';
+import { readAccessState, requireStoreOnceStarted } from './state.ts';
 
 /**
  * Adds a role. If the store is unreachable, the role may be added only to the plan.

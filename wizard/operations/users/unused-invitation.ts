@@ -1,10 +1,10 @@
 // Until an invited user has joined, a new invitation may replace their roles.
 
-import type { PortalView } from '../../access/records/synchronize.js';
-import { withDirLedgers } from '../../dir/authority.js';
-import type { Workspace } from '../../members/workspace.js';
-import { invitedUsersOf } from '../../plan/plan.js';
-import { validUserCertificates } from '../credentials/certificates.js';
+import type { PortalView } from '../../access/records/synchronize.ts';
+import { withDirLedgers } from '../../dir/authority.ts';
+import type { Workspace } from '../../members/workspace.ts';
+import { invitedUsersOf } from '../../plan/plan.ts';
+import { validUserCertificates } from '../credentials/certificates.ts';
 
 /**
  * Returns the users in `among` who were invited but have no credentials yet. The set is empty if the store does not

@@ -1,6 +1,6 @@
 // Exchanges the token of an administrator's link for a session.
 
-import { newSecret, PortalRejectionError, post, requireElement, Saved, showError } from './page.js';
+import { newSecret, PortalRejectionError, post, requireElement, Saved, showError } from './page.ts';
 
 /** With this secret, the tab can repeat a request whose response was lost. */
 const savedSecret = new Saved<string>('sessionStorage');

@@ -1,6 +1,6 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
-import { createKeys, deviceKind, deviceName, type KeyPair, type Kit, presentKit } from './kit.js';
+import { createKeys, deviceKind, deviceName, type KeyPair, type Kit, presentKit } from './kit.ts';
 import {
   newSecret,
   PortalRejectionError,
@@ -10,7 +10,7 @@ import {
   setElementText,
   setListItems,
   showError,
-} from './page.js';
+} from './page.ts';
 
 interface Offer {
   readonly ticket: string;

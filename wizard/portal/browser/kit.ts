@@ -1,9 +1,9 @@
 // The key and the client kit. The private key is created here, and only put into the downloaded file.
 
 import { strToU8, zipSync } from 'fflate';
-import { addKitLookup } from '../../artifacts/kit-location.js';
-import { installLines, loadLines, withSetupFolders } from './install-lines.js';
-import { requireElement, setElementText, setListItems } from './page.js';
+import { addKitLookup } from '../../artifacts/kit-location.ts';
+import { installLines, loadLines, withSetupFolders } from './install-lines.ts';
+import { requireElement, setElementText, setListItems } from './page.ts';
 
 /** A public and a private key, in PEM. */
 export interface KeyPair {

@@ -1,10 +1,10 @@
 // Requests to the portal, from the machine of a user.
 
 import { X509Certificate } from 'node:crypto';
-import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { type HttpRequest, sendRequest } from '../../util/http.js';
-import { refusalHeader } from '../errors.js';
+import { type PortalAddress, publicKeyPin } from '../../operations/portal/contact.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { type HttpRequest, sendRequest } from '../../util/http.ts';
+import { refusalHeader } from '../errors.ts';
 
 const timeoutMs = 30_000;
 const maxResponseBytes = 1024 * 1024;

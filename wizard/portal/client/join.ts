@@ -19,20 +19,20 @@ import {
   writeNewFile,
 } from '#pki';
 import { kitLoaderFile } from '#templates';
-import { deviceIdOf } from '../../access/records/devices.js';
-import { keepOutOfGit } from '../../dir/secret-outputs.js';
-import type { PortalAddress } from '../../operations/portal/contact.js';
-import { clusterOfSettings, kitFolderName } from '../../operations/portal/kit-name.js';
-import { clusterNameRule, userNameRule } from '../../plan/rules.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { isDeviceKeyType } from '../device-keys.js';
-import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.js';
-import type { InvitationProof } from '../enrolment/invitation.js';
-import { keyTypePath } from '../signed-renewal.js';
-import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
-import { refusePlantedFiles } from './planted-files.js';
-import { readKitPortal } from './renew.js';
-import { retireKit } from './retire.js';
+import { deviceIdOf } from '../../access/records/devices.ts';
+import { keepOutOfGit } from '../../dir/secret-outputs.ts';
+import type { PortalAddress } from '../../operations/portal/contact.ts';
+import { clusterOfSettings, kitFolderName } from '../../operations/portal/kit-name.ts';
+import { clusterNameRule, userNameRule } from '../../plan/rules.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { isDeviceKeyType } from '../device-keys.ts';
+import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.ts';
+import type { InvitationProof } from '../enrolment/invitation.ts';
+import { keyTypePath } from '../signed-renewal.ts';
+import { parseResponse, requestPortalJson, sendPortalRequest } from './http.ts';
+import { refusePlantedFiles } from './planted-files.ts';
+import { readKitPortal } from './renew.ts';
+import { retireKit } from './retire.ts';
 
 const pollMs = 2_000;
 

@@ -3,7 +3,7 @@
 
 import { lstat, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 const writableByOthers = 0o022;
 

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { pathExists, privateMode, removeIfPresent } from '#pki';
-import { findUserWritablePath } from '../../operations/timer/root-job.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { updateKitFile } from './kit-file.js';
-import { refusePlantedFiles } from './planted-files.js';
+import { findUserWritablePath } from '../../operations/timer/root-job.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { updateKitFile } from './kit-file.ts';
+import { refusePlantedFiles } from './planted-files.ts';
 
 const reloadTimeoutMs = 5 * 60_000;
 const isWindows = process.platform === 'win32';

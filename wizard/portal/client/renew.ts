@@ -16,12 +16,12 @@ import {
   renewalTime,
 } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.js';
-import { findKit, type KitFolder } from '../../operations/users/kit-folder.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { type DeviceKeyType, isDeviceKeyType } from '../device-keys.js';
-import { caReplacedText } from '../errors.js';
-import { renewalScripts } from '../kit.js';
+import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.ts';
+import { findKit, type KitFolder } from '../../operations/users/kit-folder.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { type DeviceKeyType, isDeviceKeyType } from '../device-keys.ts';
+import { caReplacedText } from '../errors.ts';
+import { renewalScripts } from '../kit.ts';
 import {
   type KitUpdate,
   noncePath,
@@ -29,10 +29,10 @@ import {
   signedRenewalPath,
   signText,
   verifyResponse,
-} from '../signed-renewal.js';
-import { parseResponse, type RawResponse, sendPortalRequest } from './http.js';
-import { updateKitFile } from './kit-file.js';
-import { finishKeyReplacement, replaceKitKey } from './replace-key.js';
+} from '../signed-renewal.ts';
+import { parseResponse, type RawResponse, sendPortalRequest } from './http.ts';
+import { updateKitFile } from './kit-file.ts';
+import { finishKeyReplacement, replaceKitKey } from './replace-key.ts';
 
 /** Validates endpoints strictly, because they are written into files that a shell sources. */
 const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;

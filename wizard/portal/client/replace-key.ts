@@ -3,8 +3,8 @@
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, replaceFile } from '#pki';
-import type { KitFolder } from '../../operations/users/kit-folder.js';
-import { refusePlantedFiles } from './planted-files.js';
+import type { KitFolder } from '../../operations/users/kit-folder.ts';
+import { refusePlantedFiles } from './planted-files.ts';
 
 /** The files to replace. The certificate is written last, so once its `.next` file exists, the others are complete. */
 const pathsOf = ({ folder, key, certificate }: KitFolder) => ({

@@ -1,11 +1,11 @@
 // Requests another role with a client kit, on the machine of the user.
 
 import { readPrivateKey, readText } from '#pki';
-import type { PortalAddress } from '../../operations/portal/contact.js';
-import { findKit } from '../../operations/users/kit-folder.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { noncePath, type RoleRequest, roleRequestPath, roleRequestText, signText } from '../signed-renewal.js';
-import { parseResponse, requestPortalJson, sendPortalRequest } from './http.js';
+import type { PortalAddress } from '../../operations/portal/contact.ts';
+import { findKit } from '../../operations/users/kit-folder.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { noncePath, type RoleRequest, roleRequestPath, roleRequestText, signText } from '../signed-renewal.ts';
+import { parseResponse, requestPortalJson, sendPortalRequest } from './http.ts';
 
 export interface SentRoleRequest {
   readonly name: string;

@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import { PkiError, readPrivateKey, readText } from '#pki';
-import type { PortalAddress } from '../../operations/portal/contact.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { noncePath, retirementPath, retirementText, signText } from '../signed-renewal.js';
-import { sendPortalRequest } from './http.js';
+import type { PortalAddress } from '../../operations/portal/contact.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { noncePath, retirementPath, retirementText, signText } from '../signed-renewal.ts';
+import { sendPortalRequest } from './http.ts';
 
 /** @returns Whether the portal has revoked the kit's device. */
 export async function retireKit(folder: string, name: string, target: PortalAddress): Promise<boolean> {

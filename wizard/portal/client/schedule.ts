@@ -3,8 +3,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { renewalScripts } from '../kit.js';
-import { updateKitFile } from './kit-file.js';
+import { renewalScripts } from '../kit.ts';
+import { updateKitFile } from './kit-file.ts';
 
 /** Longer than the scripts' own waits. */
 const timeoutMs = 10 * 60_000;

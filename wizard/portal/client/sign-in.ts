@@ -1,6 +1,6 @@
-import type { PortalAddress } from '../../operations/portal/contact.js';
-import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
-import { requestPortalJson } from './http.js';
+import type { PortalAddress } from '../../operations/portal/contact.ts';
+import type { AdmissionCode } from '../enrolment/sign-in/flows.ts';
+import { requestPortalJson } from './http.ts';
 
 interface Shown {
   readonly address: string;

@@ -1,4 +1,4 @@
-import { valueAt } from '../../util/input.js';
+import { valueAt } from '../../util/input.ts';
 
 export type Claims = Readonly<Record<string, unknown>>;
 

@@ -1,13 +1,13 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } from '#pki';
-import { invitationSuffix } from '../../access/records/decisions.js';
-import { deviceIdOf } from '../../access/records/devices.js';
-import type { Invitation, IssuedCertificate } from '../../access/records/invitations.js';
-import { storeCallOptions } from '../../access/records/sealed.js';
-import { newTicket } from '../codes.js';
-import type { PortalContext } from '../context.js';
-import { portalKeyTypeFor } from '../device-keys.js';
-import { EnrolmentError, invitationEndedError } from '../errors.js';
+import { invitationSuffix } from '../../access/records/decisions.ts';
+import { deviceIdOf } from '../../access/records/devices.ts';
+import type { Invitation, IssuedCertificate } from '../../access/records/invitations.ts';
+import { storeCallOptions } from '../../access/records/sealed.ts';
+import { newTicket } from '../codes.ts';
+import type { PortalContext } from '../context.ts';
+import { portalKeyTypeFor } from '../device-keys.ts';
+import { EnrolmentError, invitationEndedError } from '../errors.ts';
 import {
   describeLostAccess,
   issueUserCertificate,
@@ -15,13 +15,13 @@ import {
   refuseRevokedKey,
   requireAuth,
   type UserPermissions,
-} from '../issuing.js';
-import { describeAccess, renderKitFiles } from '../kit.js';
-import { describeLastRequest } from '../request-state.js';
-import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.js';
-import type { Admission } from './method.js';
-import { SerialQueue } from './serial-queue.js';
-import { withOnlyTicket, withTicket } from './tickets.js';
+} from '../issuing.ts';
+import { describeAccess, renderKitFiles } from '../kit.ts';
+import { describeLastRequest } from '../request-state.ts';
+import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.ts';
+import type { Admission } from './method.ts';
+import { SerialQueue } from './serial-queue.ts';
+import { withOnlyTicket, withTicket } from './tickets.ts';
 
 /** The access that an invitation offers, as shown to its holder. */
 export interface EnrolmentOffer {

@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { AccessHistory } from '../../access/history/events.js';
-import { applyDecisions, findDecision } from '../../access/records/decisions.js';
-import { type Invitation, maxCodeTries, type PortalRecords } from '../../access/records/invitations.js';
-import { predatesRemoval } from '../../access/records/revocations.js';
-import { codeMatches, dummyCodeHash } from '../codes.js';
-import type { PortalContext } from '../context.js';
-import { replacementReason } from '../decisions.js';
-import { EnrolmentError, invitationEndedError } from '../errors.js';
-import type { Admission, EnrolmentMethod } from './method.js';
-import type { SerialQueue } from './serial-queue.js';
-import { checkTicket } from './tickets.js';
+import type { AccessHistory } from '../../access/history/events.ts';
+import { applyDecisions, findDecision } from '../../access/records/decisions.ts';
+import { type Invitation, maxCodeTries, type PortalRecords } from '../../access/records/invitations.ts';
+import { predatesRemoval } from '../../access/records/revocations.ts';
+import { codeMatches, dummyCodeHash } from '../codes.ts';
+import type { PortalContext } from '../context.ts';
+import { replacementReason } from '../decisions.ts';
+import { EnrolmentError, invitationEndedError } from '../errors.ts';
+import type { Admission, EnrolmentMethod } from './method.ts';
+import type { SerialQueue } from './serial-queue.ts';
+import { checkTicket } from './tickets.ts';
 
 /** The delay before responding to a wrong code. */
 const wrongCodeDelayMs = 1_000;

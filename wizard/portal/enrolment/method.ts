@@ -1,7 +1,7 @@
-import type { Invitation, InvitationWithId } from '../../access/records/invitations.js';
-import { timeAfterRemoval } from '../../access/records/revocations.js';
-import { dummyCodeHash, newId } from '../codes.js';
-import type { PortalContext } from '../context.js';
+import type { Invitation, InvitationWithId } from '../../access/records/invitations.ts';
+import { timeAfterRemoval } from '../../access/records/revocations.ts';
+import { dummyCodeHash, newId } from '../codes.ts';
+import type { PortalContext } from '../context.ts';
 
 /**
  * A way to get a first certificate: an invitation, an access request, single sign-on, or the token of a CI job. Each

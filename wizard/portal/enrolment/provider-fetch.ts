@@ -1,4 +1,4 @@
-import { sendRequest } from '../../util/http.js';
+import { sendRequest } from '../../util/http.ts';
 
 const maxResponseBytes = 1024 * 1024;
 

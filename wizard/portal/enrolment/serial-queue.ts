@@ -1,5 +1,5 @@
 import pLimit from 'p-limit';
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 const maxWaiting = 500;
 

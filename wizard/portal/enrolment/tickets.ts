@@ -1,8 +1,8 @@
 // The tickets of an invitation. Each entry of the correct code gets one, so several clients may hold one at a time.
 
-import type { Invitation } from '../../access/records/invitations.js';
-import { hashTicket, ticketMatches } from '../codes.js';
-import { EnrolmentError, invitationEndedError } from '../errors.js';
+import type { Invitation } from '../../access/records/invitations.ts';
+import { hashTicket, ticketMatches } from '../codes.ts';
+import { EnrolmentError, invitationEndedError } from '../errors.ts';
 
 const maxTickets = 20;
 

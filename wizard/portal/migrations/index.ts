@@ -1,10 +1,10 @@
 // Brings the portal's records into the present format.
 
-import { readRecordFacts } from '../../access/sync.js';
-import type { PortalAccess } from '../access.js';
-import { adoptionEvents } from './sign-in-accounts.js';
+import { readRecordFacts } from '../../access/sync.ts';
+import type { PortalAccess } from '../access.ts';
+import { adoptionEvents } from './sign-in-accounts.ts';
 
-export { readRevokedSerials } from './revoked-serials.js';
+export { readRevokedSerials } from './revoked-serials.ts';
 
 /**
  * Runs at each maintenance, because a restore can bring back earlier records without a restart of the portal.

@@ -1,15 +1,15 @@
 import { dayMs } from '#pki';
-import { formatKeyInterval } from '../../access/format-keys.js';
-import type { AccessMatrix, MatrixRow, RangeCell, RangeCoverage } from '../../access/matrix.js';
-import { coverageOf, formatRowRoles } from '../../access/matrix.js';
+import { formatKeyInterval } from '../../access/format-keys.ts';
+import type { AccessMatrix, MatrixRow, RangeCell, RangeCoverage } from '../../access/matrix.ts';
+import { coverageOf, formatRowRoles } from '../../access/matrix.ts';
 import {
   type DoctorFinding,
   explainFinding,
   type FindingGroup,
   groupByCause,
   severityLabels,
-} from '../../doctor/finding.js';
-import { enginesByName } from '../../members/engine/engines.js';
+} from '../../doctor/finding.ts';
+import { enginesByName } from '../../members/engine/engines.ts';
 import {
   type CertificateReport,
   certificateLabel,
@@ -18,9 +18,9 @@ import {
   isWell,
   type MemberReport,
   type StatusReport,
-} from '../../operations/health/report.js';
-import { formatMegabytes, formatTimestamp, pluralize } from '../../util/format.js';
-import { html, type Markup, renderPage } from './page.js';
+} from '../../operations/health/report.ts';
+import { formatMegabytes, formatTimestamp, pluralize } from '../../util/format.ts';
+import { html, type Markup, renderPage } from './page.ts';
 
 /** Users and permissions, and where they were read. */
 interface StatusAccess {

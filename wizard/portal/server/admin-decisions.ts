@@ -1,15 +1,15 @@
 // Carries out what an administrator submits on the portal's page. A form may arrive twice, as after a double click.
 
 import * as z from 'zod';
-import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
-import { describeEvent } from '../../access/history/format.js';
-import { type ApprovalContext, currentInvitations, findDecision, isPending } from '../../access/records/decisions.js';
-import type { InvitationWithId } from '../../access/records/invitations.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { approveInvitation, withdrawInvitation } from '../decisions.js';
-import { sanitizeText } from '../enrolment/enrolment.js';
-import { maxReasonLength, parseEndDate } from '../enrolment/request.js';
-import type { Portal } from './portal.js';
+import type { AccessEvent, AccessHistory } from '../../access/history/events.ts';
+import { describeEvent } from '../../access/history/format.ts';
+import { type ApprovalContext, currentInvitations, findDecision, isPending } from '../../access/records/decisions.ts';
+import type { InvitationWithId } from '../../access/records/invitations.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { approveInvitation, withdrawInvitation } from '../decisions.ts';
+import { sanitizeText } from '../enrolment/enrolment.ts';
+import { maxReasonLength, parseEndDate } from '../enrolment/request.ts';
+import type { Portal } from './portal.ts';
 
 export const decisionSchema = z.object({
   id: z.string(),

@@ -1,12 +1,12 @@
 // What the pages for administrators share: their frame, tables, search and links.
 
-import type { AccessHistory } from '../../access/history/events.js';
-import type { InvitationWithId } from '../../access/records/invitations.js';
-import { basePathOf } from '../../operations/portal/contact.js';
-import { formatNames, formatTimestamp } from '../../util/format.js';
-import type { PortalFiles } from '../files.js';
-import { html, type Markup } from '../pages/page.js';
-import { portalPage } from './pages.js';
+import type { AccessHistory } from '../../access/history/events.ts';
+import type { InvitationWithId } from '../../access/records/invitations.ts';
+import { basePathOf } from '../../operations/portal/contact.ts';
+import { formatNames, formatTimestamp } from '../../util/format.ts';
+import type { PortalFiles } from '../files.ts';
+import { html, type Markup } from '../pages/page.ts';
+import { portalPage } from './pages.ts';
 
 const rowsPerPage = 50;
 

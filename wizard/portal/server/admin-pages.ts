@@ -1,14 +1,14 @@
 // The administrators' pages for roles and the history, and the page that a link opens. Only that one needs a script.
 
-import { describeEvent } from '../../access/history/format.js';
-import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { pluralize } from '../../util/format.js';
-import type { PortalFiles } from '../files.js';
-import { describePermissions } from '../kit.js';
-import { html } from '../pages/page.js';
-import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.js';
-import { portalPage } from './pages.js';
+import { describeEvent } from '../../access/history/format.ts';
+import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { pluralize } from '../../util/format.ts';
+import type { PortalFiles } from '../files.ts';
+import { describePermissions } from '../kit.ts';
+import { html } from '../pages/page.ts';
+import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.ts';
+import { portalPage } from './pages.ts';
 
 export function rolesPage(view: AdminView, access: UsersAndRoles): string {
   const { requests, signIn } = view.files.settings;

@@ -1,18 +1,18 @@
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
-import { grantColumns, toCsv } from '../../access/history/csv.js';
-import { grantsFromHistory } from '../../access/history/grants.js';
-import { readAccess } from '../../access/live.js';
-import { listDevices } from '../../access/records/devices.js';
-import { readAccessFacts } from '../../access/sync.js';
-import { basePathOf } from '../../operations/portal/contact.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { sanitizeText } from '../enrolment/enrolment.js';
-import { decide, decisionSchema, isDecidable, readInvitations } from './admin-decisions.js';
-import { type AdminView, type Filter, queryOf } from './admin-layout.js';
-import { adminLinkPage, historyPage, rolesPage } from './admin-pages.js';
-import { sessionLifetimeMs } from './administrators.js';
-import { peoplePage } from './people-page.js';
+import { grantColumns, toCsv } from '../../access/history/csv.ts';
+import { grantsFromHistory } from '../../access/history/grants.ts';
+import { readAccess } from '../../access/live.ts';
+import { listDevices } from '../../access/records/devices.ts';
+import { readAccessFacts } from '../../access/sync.ts';
+import { basePathOf } from '../../operations/portal/contact.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { sanitizeText } from '../enrolment/enrolment.ts';
+import { decide, decisionSchema, isDecidable, readInvitations } from './admin-decisions.ts';
+import { type AdminView, type Filter, queryOf } from './admin-layout.ts';
+import { adminLinkPage, historyPage, rolesPage } from './admin-pages.ts';
+import { sessionLifetimeMs } from './administrators.ts';
+import { peoplePage } from './people-page.ts';
 import {
   cookieHeader,
   htmlResponse,
@@ -23,7 +23,7 @@ import {
   readCookie,
   redirect,
   requireCaller,
-} from './route.js';
+} from './route.ts';
 
 const cookie = 'administrator';
 const readTimeoutMs = 20_000;

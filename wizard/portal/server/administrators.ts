@@ -1,16 +1,16 @@
 import pLimit from 'p-limit';
 import { type Certificate, isCreatedByQuorate, isSignedBy, parseCertificate, parseCertificates } from '#pki';
-import { adminLinkMinutes, redeemAdminLink } from '../../access/records/admin-links.js';
-import { recordKeyId } from '../../access/records/sealed.js';
-import { rootUserAndRole } from '../../plan/plan.js';
-import { hashTicket } from '../codes.js';
-import type { PortalContext } from '../context.js';
-import { certificateRejectedError, EnrolmentError } from '../errors.js';
-import type { PortalFiles } from '../files.js';
-import { readUserPermissions } from '../issuing.js';
-import { readRevokedSerials } from '../migrations/index.js';
-import { type Caller, isIssuedByPortal } from '../renewal.js';
-import { Sessions } from '../sessions.js';
+import { adminLinkMinutes, redeemAdminLink } from '../../access/records/admin-links.ts';
+import { recordKeyId } from '../../access/records/sealed.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
+import { hashTicket } from '../codes.ts';
+import type { PortalContext } from '../context.ts';
+import { certificateRejectedError, EnrolmentError } from '../errors.ts';
+import type { PortalFiles } from '../files.ts';
+import { readUserPermissions } from '../issuing.ts';
+import { readRevokedSerials } from '../migrations/index.ts';
+import { type Caller, isIssuedByPortal } from '../renewal.ts';
+import { Sessions } from '../sessions.ts';
 
 export const sessionLifetimeMs = 3_600_000;
 const maxSessions = 100;

@@ -6,15 +6,15 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { ClusterError } from '#cluster';
 import { PkiError } from '#pki';
-import { exchangeToken, maxExchangeBytes } from '../../access/records/exchange.js';
-import { basePathOf } from '../../operations/portal/contact.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { withoutCaller } from '../../util/errors/hints.js';
-import { readAtMost } from '../../util/input.js';
-import { refusalHeader } from '../errors.js';
-import { contentSecurityPolicy, errorPage } from './pages.js';
-import type { Portal } from './portal.js';
-import { RateLimit, TooManyRequestsError } from './rate-limit.js';
+import { exchangeToken, maxExchangeBytes } from '../../access/records/exchange.ts';
+import { basePathOf } from '../../operations/portal/contact.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { withoutCaller } from '../../util/errors/hints.ts';
+import { readAtMost } from '../../util/input.ts';
+import { refusalHeader } from '../errors.ts';
+import { contentSecurityPolicy, errorPage } from './pages.ts';
+import type { Portal } from './portal.ts';
+import { RateLimit, TooManyRequestsError } from './rate-limit.ts';
 import {
   htmlResponse,
   isJson,
@@ -23,8 +23,8 @@ import {
   type Route,
   redirect,
   textResponse,
-} from './route.js';
-import { routes } from './routes.js';
+} from './route.ts';
+import { routes } from './routes.ts';
 
 const maxBodyBytes = 32 * 1024;
 const minuteMs = 60_000;

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError } from '#cluster';
-import { readWaitingRequests } from '../../access/records/decisions.js';
-import type { PortalContext } from '../context.js';
-import { RecentResult } from './recent-result.js';
+import { readWaitingRequests } from '../../access/records/decisions.ts';
+import type { PortalContext } from '../context.ts';
+import { RecentResult } from './recent-result.ts';
 
 /** How long a scrape waits for the store. If the scrape timed out too, Prometheus would report the portal as down. */
 const storeWaitMs = 3_000;

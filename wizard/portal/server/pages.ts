@@ -1,18 +1,18 @@
 // The portal's pages for users. They load nothing from elsewhere; their script is browser/join.ts.
 
 import { etcdctlSources, reloadExample } from '#templates';
-import { storeCallOptions } from '../../access/records/sealed.js';
-import { readRolePermissions } from '../../members/client/permissions.js';
-import { basePathOf, portalLink } from '../../operations/portal/contact.js';
-import { kitFolderSuffix } from '../../operations/portal/kit-name.js';
-import { joinCommandLine } from '../../operations/portal/script.js';
-import type { PortalContext } from '../context.js';
-import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';
-import { maxReasonLength, requestsDisabledError } from '../enrolment/request.js';
-import type { AdmissionCode } from '../enrolment/sign-in/flows.js';
-import type { PortalFiles } from '../files.js';
-import { describePermissions } from '../kit.js';
-import { html, type Markup, renderPage } from '../pages/page.js';
+import { storeCallOptions } from '../../access/records/sealed.ts';
+import { readRolePermissions } from '../../members/client/permissions.ts';
+import { basePathOf, portalLink } from '../../operations/portal/contact.ts';
+import { kitFolderSuffix } from '../../operations/portal/kit-name.ts';
+import { joinCommandLine } from '../../operations/portal/script.ts';
+import type { PortalContext } from '../context.ts';
+import { deviceCurves, deviceKeyTypeOf } from '../device-keys.ts';
+import { maxReasonLength, requestsDisabledError } from '../enrolment/request.ts';
+import type { AdmissionCode } from '../enrolment/sign-in/flows.ts';
+import type { PortalFiles } from '../files.ts';
+import { describePermissions } from '../kit.ts';
+import { html, type Markup, renderPage } from '../pages/page.ts';
 
 /** Sent with every page: only the portal's own script runs, and no other site can show the page in a frame. */
 export const contentSecurityPolicy = [

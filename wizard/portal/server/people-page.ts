@@ -2,32 +2,32 @@
 
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
-import type { AccessFacts } from '../../access/desired/facts.js';
-import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.js';
-import type { AccessEvent, AccessHistory } from '../../access/history/events.js';
-import { describeEvent } from '../../access/history/format.js';
-import { groupByUser } from '../../access/history/grants.js';
-import { isPending } from '../../access/records/decisions.js';
-import type { Device } from '../../access/records/devices.js';
+import type { AccessFacts } from '../../access/desired/facts.ts';
+import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.ts';
+import type { AccessEvent, AccessHistory } from '../../access/history/events.ts';
+import { describeEvent } from '../../access/history/format.ts';
+import { groupByUser } from '../../access/history/grants.ts';
+import { isPending } from '../../access/records/decisions.ts';
+import type { Device } from '../../access/records/devices.ts';
 import {
   type AccessRequestTerms,
   describeProof,
   type InvitationWithId,
   maxCodeTries,
-} from '../../access/records/invitations.js';
+} from '../../access/records/invitations.ts';
 import {
   describeRole,
   type HeldRole,
   resultingAccess,
   rolePermissions,
   type UserAccess,
-} from '../../access/resulting.js';
-import { formatEndDate, toPlanExpiry } from '../../plan/until.js';
-import { formatTimestamp, pluralize } from '../../util/format.js';
-import { outlastWarning } from '../decisions.js';
-import { maxReasonLength } from '../enrolment/request.js';
-import { html, type Markup } from '../pages/page.js';
-import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.js';
+} from '../../access/resulting.ts';
+import { formatEndDate, toPlanExpiry } from '../../plan/until.ts';
+import { formatTimestamp, pluralize } from '../../util/format.ts';
+import { outlastWarning } from '../decisions.ts';
+import { maxReasonLength } from '../enrolment/request.ts';
+import { html, type Markup } from '../pages/page.ts';
+import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.ts';
 
 /** Where a form is sent. The page that follows shows the same rows. */
 const actionOf = (view: AdminView): string =>

@@ -1,25 +1,25 @@
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import { PkiError } from '#pki';
-import { Journal, journalFolderFor } from '../../access/records/journal.js';
-import { recordKeyId } from '../../access/records/sealed.js';
-import { PortalAccess } from '../access.js';
-import { SignInAccounts } from '../accounts.js';
-import type { Log } from '../base.js';
-import type { PortalContext } from '../context.js';
-import { Enrolment } from '../enrolment/enrolment.js';
-import { AccessRequestMethod, requestLifeMs } from '../enrolment/request.js';
-import type { SignInMethod } from '../enrolment/sign-in/sign-in.js';
-import type { TokenMethod } from '../enrolment/token.js';
-import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.js';
-import { PortalHistory } from '../history.js';
-import { migratePortalRecords } from '../migrations/index.js';
-import { CertificateRegistry } from '../register.js';
-import { RenewalService } from '../renewal.js';
-import { type ConnectedStore, StoreConnection } from '../store-connection.js';
-import { AdminAuthenticator } from './administrators.js';
-import { PortalMetrics } from './metrics.js';
-import { RecentResult } from './recent-result.js';
+import { Journal, journalFolderFor } from '../../access/records/journal.ts';
+import { recordKeyId } from '../../access/records/sealed.ts';
+import { PortalAccess } from '../access.ts';
+import { SignInAccounts } from '../accounts.ts';
+import type { Log } from '../base.ts';
+import type { PortalContext } from '../context.ts';
+import { Enrolment } from '../enrolment/enrolment.ts';
+import { AccessRequestMethod, requestLifeMs } from '../enrolment/request.ts';
+import type { SignInMethod } from '../enrolment/sign-in/sign-in.ts';
+import type { TokenMethod } from '../enrolment/token.ts';
+import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.ts';
+import { PortalHistory } from '../history.ts';
+import { migratePortalRecords } from '../migrations/index.ts';
+import { CertificateRegistry } from '../register.ts';
+import { RenewalService } from '../renewal.ts';
+import { type ConnectedStore, StoreConnection } from '../store-connection.ts';
+import { AdminAuthenticator } from './administrators.ts';
+import { PortalMetrics } from './metrics.ts';
+import { RecentResult } from './recent-result.ts';
 
 interface PortalOptions {
   /** The folder with the portal's files. */
@@ -146,8 +146,8 @@ export class Portal implements PortalContext {
   async #openProviders(): Promise<void> {
     const { signIn, jobs } = this.#files.settings;
     this.signIn?.flows.close();
-    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.js')).SignInMethod(this, signIn);
-    this.jobs = jobs && new (await import('../enrolment/token.js')).TokenMethod(this);
+    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.ts')).SignInMethod(this, signIn);
+    this.jobs = jobs && new (await import('../enrolment/token.ts')).TokenMethod(this);
   }
 
   /**

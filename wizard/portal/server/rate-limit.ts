@@ -1,4 +1,4 @@
-import { WizardError } from '../../util/errors/errors.js';
+import { WizardError } from '../../util/errors/errors.ts';
 
 /** The most addresses that are counted separately. Further addresses share one count. */
 const maxAddresses = 10_000;

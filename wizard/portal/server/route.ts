@@ -2,9 +2,9 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { PeerCertificate, TLSSocket } from 'node:tls';
-import { WizardError } from '../../util/errors/errors.js';
-import { type Caller, callerFromCertificate } from '../renewal.js';
-import type { Portal } from './portal.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { type Caller, callerFromCertificate } from '../renewal.ts';
+import type { Portal } from './portal.ts';
 
 export interface PortalRequest {
   readonly portal: Portal;

@@ -8,16 +8,16 @@ import {
   exchangePath,
   historyDigest,
   signInDigest,
-} from '../../access/records/exchange.js';
-import { streamTar, type TarEntry } from '../../members/packaging/tar.js';
-import { joinScript } from '../../operations/portal/script.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { deviceCurves, deviceKeyTypeOf } from '../device-keys.js';
-import { type JoinResult, readPublicKey } from '../enrolment/enrolment.js';
-import type { Requester } from '../enrolment/request.js';
-import { EnrolmentError } from '../errors.js';
-import type { PortalFiles } from '../files.js';
-import { portalKeyFor } from '../renewal.js';
+} from '../../access/records/exchange.ts';
+import { streamTar, type TarEntry } from '../../members/packaging/tar.ts';
+import { joinScript } from '../../operations/portal/script.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { deviceCurves, deviceKeyTypeOf } from '../device-keys.ts';
+import { type JoinResult, readPublicKey } from '../enrolment/enrolment.ts';
+import type { Requester } from '../enrolment/request.ts';
+import { EnrolmentError } from '../errors.ts';
+import type { PortalFiles } from '../files.ts';
+import { portalKeyFor } from '../renewal.ts';
 import {
   keyTypePath,
   noncePath,
@@ -25,9 +25,9 @@ import {
   roleRequestPath,
   roleRequestText,
   signedRenewalPath,
-} from '../signed-renewal.js';
-import { adminRoutes } from './admin-routes.js';
-import { joinPage, requestPage, startPage } from './pages.js';
+} from '../signed-renewal.ts';
+import { adminRoutes } from './admin-routes.ts';
+import { joinPage, requestPage, startPage } from './pages.ts';
 import {
   htmlResponse,
   jsonResponse,
@@ -35,8 +35,8 @@ import {
   type PortalResponse,
   type Routes,
   textResponse,
-} from './route.js';
-import { signInRoutes } from './sign-in-routes.js';
+} from './route.ts';
+import { signInRoutes } from './sign-in-routes.ts';
 
 const deviceSchema = z.object({ key: z.string(), device: z.string().optional() });
 const proofSchema = z.object({ code: z.string().optional(), ticket: z.string().optional() });

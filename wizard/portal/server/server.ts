@@ -5,11 +5,11 @@ import { createServer, type Server } from 'node:https';
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { describeCurveFailure } from '#cluster/settings';
-import { type ListenAddress, listenAddressOf } from '../../plan/portal-listen.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { PortalFiles } from '../files.js';
-import { RequestHandler } from './handler.js';
-import type { Portal } from './portal.js';
+import { type ListenAddress, listenAddressOf } from '../../plan/portal-listen.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { PortalFiles } from '../files.ts';
+import { RequestHandler } from './handler.ts';
+import type { Portal } from './portal.ts';
 
 const maxConnections = 1_000;
 const requestTimeoutMs = 20_000;

@@ -1,15 +1,15 @@
 // The portal's routes for single sign-on.
 
 import * as z from 'zod';
-import { WizardError } from '../../util/errors/errors.js';
-import { callbackPath, checkStatePrefix } from '../enrolment/sign-in/account.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { callbackPath, checkStatePrefix } from '../enrolment/sign-in/account.ts';
 import {
   type BrowserSignIn,
   type SignInFlows,
   signInLifetimeMs,
   terminalSignInPath,
-} from '../enrolment/sign-in/flows.js';
-import { joinPage, messagePage, terminalSignInPage } from './pages.js';
+} from '../enrolment/sign-in/flows.ts';
+import { joinPage, messagePage, terminalSignInPage } from './pages.ts';
 import {
   cookieHeader,
   htmlResponse,
@@ -19,7 +19,7 @@ import {
   type Routes,
   readCookie,
   redirect,
-} from './route.js';
+} from './route.ts';
 
 /** One cookie for each sign-in, since a user may start in several tabs. It stays until it expires, for a reload. */
 const cookieFor = (state: string): string => `sign-in-${state.replace(/\W/g, '').slice(0, 12)}`;

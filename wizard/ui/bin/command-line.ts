@@ -1,14 +1,14 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
-import { pkiFolder, planFile } from '../../dir/layout.js';
-import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
-import { type NextStep, withCaller } from '../../util/errors/hints.js';
-import { addStoreHint } from '../../util/errors/store-hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import { version } from '../../version.js';
-import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.js';
-import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.js';
+import { pkiFolder, planFile } from '../../dir/layout.ts';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import { type NextStep, withCaller } from '../../util/errors/hints.ts';
+import { addStoreHint } from '../../util/errors/store-hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { version } from '../../version.ts';
+import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.ts';
+import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.ts';
 import {
   type CliCommand,
   type Context,
@@ -16,17 +16,17 @@ import {
   type GlobalOptions,
   type Operands,
   type ParsedCommand,
-} from '../cli/command.js';
-import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from '../cli/help.js';
-import { cliInvocationName } from '../cli/invocation.js';
-import { warnIfNodeOutdated } from '../cli/node-release.js';
-import { Passphrases } from '../cli/passphrases.js';
-import { findMisreadArgument } from '../cli/suggestions/command-words.js';
-import { findStrayValue, optionValue } from '../cli/suggestions/line.js';
-import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.js';
-import type { Terminal } from '../cli/terminal.js';
-import { refuseUnusedCredentials } from '../cli/unused-credentials.js';
-import { loadCommand } from './loaders.js';
+} from '../cli/command.ts';
+import { examplesText, globalOptionsText, groupByTask, helpFormat, overviewText } from '../cli/help.ts';
+import { cliInvocationName } from '../cli/invocation.ts';
+import { warnIfNodeOutdated } from '../cli/node-release.ts';
+import { Passphrases } from '../cli/passphrases.ts';
+import { findMisreadArgument } from '../cli/suggestions/command-words.ts';
+import { findStrayValue, optionValue } from '../cli/suggestions/line.ts';
+import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.ts';
+import type { Terminal } from '../cli/terminal.ts';
+import { refuseUnusedCredentials } from '../cli/unused-credentials.ts';
+import { loadCommand } from './loaders.ts';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.
 
@@ -53,7 +53,7 @@ async function confirmRisk({ terminal }: Invocation, { yes }: GlobalOptions, que
   acceptedRisks.set(terminal, accepted);
   if (accepted.has(question)) return true;
   if (yes === true || !terminal.interactive) return false;
-  if (await (await import('../cli/prompts/ask.js')).confirmChange(question)) accepted.add(question);
+  if (await (await import('../cli/prompts/ask.ts')).confirmChange(question)) accepted.add(question);
   return accepted.has(question);
 }
 
@@ -72,7 +72,7 @@ async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<
   const run = (words: readonly string[]): Promise<ExitCode> =>
     parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const confirm = async (question: string): Promise<boolean> =>
-    given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.js')).confirm(question));
+    given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.ts')).confirm(question));
   return {
     terminal,
     report: terminal,
@@ -142,7 +142,7 @@ async function checkFirstArgument(
   if (parser.optsWithGlobals<GlobalOptions>().yes === true)
     return terminal.warn(`${problem}; it is used as an argument`);
   if (!terminal.interactive) throw usageError(problem, [help, { text: `to use "${word}" as an argument, add --yes` }]);
-  const { confirmChange } = await import('../cli/prompts/ask.js');
+  const { confirmChange } = await import('../cli/prompts/ask.ts');
   if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
 }
 
@@ -181,7 +181,7 @@ function addCommand(
       try {
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
-        const { explainByState } = await import('../cli/commands/state-errors.js');
+        const { explainByState } = await import('../cli/commands/state-errors.ts');
         throw addStoreHint(await explainByState(error, context, all));
       } finally {
         context.terminal.releaseMessages();
@@ -199,8 +199,8 @@ async function runCommand(
 ): Promise<ExitCode> {
   const [work, { runGuarded }, { printResult }] = await Promise.all([
     loadCommand(command),
-    import('../cli/guard.js'),
-    import('../cli/result.js'),
+    import('../cli/guard.ts'),
+    import('../cli/result.ts'),
   ]);
   if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
   return runGuarded(command, context, given, async () => {
@@ -245,7 +245,7 @@ function isKnown(words: readonly string[]): boolean {
 async function refuse({ args, terminal, environment }: Invocation, reason?: string): Promise<ExitCode> {
   const givenDir = optionValue(args, '--dir') || environment.QUORATE_DIR || undefined;
   const dir = terminal.path(resolveDir(givenDir));
-  const { reportMistakes } = await import('../cli/usage.js');
+  const { reportMistakes } = await import('../cli/usage.ts');
   await reportMistakes({ args, dir, givenDir, terminal, interactive: terminal.interactive }, reason);
   return exitCodes.usage;
 }

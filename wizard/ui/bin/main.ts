@@ -3,7 +3,7 @@
 // The executable's entry point. Built separately for all Node.js versions, so that an old one prints a message instead
 // of a SyntaxError, and `--version` loads nothing else.
 
-/** Of package.json, put in by scripts/bundle.mjs. */
+/** Of package.json, put in by scripts/bundle.ts. */
 declare const packageVersion: string;
 declare const nodeVersionMin: string;
 
@@ -17,5 +17,5 @@ if (Number.parseInt(process.versions.node, 10) < Number(nodeVersionMin)) {
 } else if (more.length === 0 && ['--version', '-V', '-v', 'version'].includes(word)) {
   write(process.stdout, packageVersion);
 } else {
-  import('./process.js');
+  import('./process.ts');
 }

@@ -1,14 +1,14 @@
 import { setMaxListeners } from 'node:events';
-import { errorCodeLine } from '../../members/runtime/log-patterns.js';
-import { asCancelled, exitCodes } from '../../util/errors/errors.js';
-import { isStoreError } from '../../util/errors/store-hints.js';
-import { speedUpLoading } from '../../util/fast-loading.js';
-import { commands } from '../cli/catalogue/catalogue.js';
-import { secretVariables } from '../cli/given-secrets.js';
-import { createCommandRewriter } from '../cli/invocation.js';
-import { reportError } from '../cli/report.js';
-import { plainModeVariable, Terminal } from '../cli/terminal.js';
-import { runCli } from './program.js';
+import { errorCodeLine } from '../../members/runtime/log-patterns.ts';
+import { asCancelled, exitCodes } from '../../util/errors/errors.ts';
+import { isStoreError } from '../../util/errors/store-hints.ts';
+import { speedUpLoading } from '../../util/fast-loading.ts';
+import { commands } from '../cli/catalogue/catalogue.ts';
+import { secretVariables } from '../cli/given-secrets.ts';
+import { createCommandRewriter } from '../cli/invocation.ts';
+import { reportError } from '../cli/report.ts';
+import { plainModeVariable, Terminal } from '../cli/terminal.ts';
+import { runCli } from './program.ts';
 
 // Loaded by main.ts: sets up the process's streams and signal handlers, and runs the command line.
 

@@ -1,6 +1,6 @@
 import { completionSubcommand } from '#templates/shell';
-import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
-import type { Invocation } from './command-line.js';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import type { Invocation } from './command-line.ts';
 
 /**
  * Runs one command line. `serve` and shell completion bypass the parser, because their startup time matters.
@@ -10,11 +10,11 @@ export async function runCli(invocation: Invocation): Promise<ExitCode> {
   const { args, terminal, environment } = invocation;
   const [name, ...rest] = args;
   if (name === completionSubcommand) {
-    const { renderCompletions } = await import('../cli/completion/complete.js');
+    const { renderCompletions } = await import('../cli/completion/complete.ts');
     terminal.bytes(await renderCompletions(rest, environment));
     return exitCodes.done;
   }
-  if (name === 'serve') return (await import('../cli/commands/serve.js')).serveCommand(rest);
-  const { parseAndRun } = await import('./command-line.js');
+  if (name === 'serve') return (await import('../cli/commands/serve.ts')).serveCommand(rest);
+  const { parseAndRun } = await import('./command-line.ts');
   return parseAndRun(invocation);
 }

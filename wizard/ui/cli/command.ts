@@ -1,10 +1,10 @@
-import type { Session } from '../../dir/session.js';
-import type { GuardOptions } from '../../members/runtime/runtime.js';
-import type { ExitCode } from '../../util/errors/errors.js';
-import { passphraseVariable, passwordVariable } from './given-secrets.js';
-import type { OptionValues } from './option-types.js';
-import type { Passphrases } from './passphrases.js';
-import { plainModeVariable, type Terminal } from './terminal.js';
+import type { Session } from '../../dir/session.ts';
+import type { GuardOptions } from '../../members/runtime/runtime.ts';
+import type { ExitCode } from '../../util/errors/errors.ts';
+import { passphraseVariable, passwordVariable } from './given-secrets.ts';
+import type { OptionValues } from './option-types.ts';
+import type { Passphrases } from './passphrases.ts';
+import { plainModeVariable, type Terminal } from './terminal.ts';
 
 /** The context in which a command runs. */
 export interface Context extends Session {

@@ -1,13 +1,13 @@
 // Reads the password for `--password-stdin`.
 
 import { join } from 'node:path';
-import { kitFiles } from '../../dir/layout.js';
-import { readPassword, validatePassword } from '../../dir/passwords.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
-import type { Context } from './command.js';
-import { readSecretFromStdin } from './given-secrets.js';
-import { askNewSecret } from './prompts/ask.js';
+import { kitFiles } from '../../dir/layout.ts';
+import { readPassword, validatePassword } from '../../dir/passwords.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import type { Context } from './command.ts';
+import { readSecretFromStdin } from './given-secrets.ts';
+import { askNewSecret } from './prompts/ask.ts';
 
 const flag = '--password-stdin';
 const hint = `give the password as one line of UTF-8, for example: ${flag} < password.txt`;

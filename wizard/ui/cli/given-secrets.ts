@@ -1,7 +1,7 @@
 import { read } from 'node:fs';
 import { promisify } from 'node:util';
-import { WizardError } from '../../util/errors/errors.js';
-import { usageError } from '../../util/errors/usage.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
 
 /** Variables that hold a secret. They are read once and not passed on to other processes. */
 export const passphraseVariable = 'QUORATE_CA_PASSPHRASE';

@@ -2,17 +2,17 @@
 // rejects an outdated copy of it.
 
 import pLimit from 'p-limit';
-import { type PoolOptions, withSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import type { ChangeEffects } from '../../operations/guard.js';
-import { ensureRootKit } from '../../operations/root-kit.js';
-import type { ExitCode } from '../../util/errors/errors.js';
-import { exitCodes, WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { stepsLeft, trackWork } from '../../util/errors/work.js';
-import type { Options } from './catalogue/options.js';
-import type { Context, GlobalOptions, ParsedCommand } from './command.js';
-import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.js';
-import { whilePrompting } from './prompting.js';
+import { type PoolOptions, withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import type { ChangeEffects } from '../../operations/guard.ts';
+import { ensureRootKit } from '../../operations/root-kit.ts';
+import type { ExitCode } from '../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { stepsLeft, trackWork } from '../../util/errors/work.ts';
+import type { Options } from './catalogue/options.ts';
+import type { Context, GlobalOptions, ParsedCommand } from './command.ts';
+import { readSecretFromEnv, sudoPasswordVariable } from './given-secrets.ts';
+import { whilePrompting } from './prompting.ts';
 
 function poolOptions({ terminal, environment, signal }: Context, { debug }: GlobalOptions): PoolOptions {
   let password: string | undefined;
@@ -26,7 +26,7 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
       known: () => password ?? readSecretFromEnv(environment, sudoPasswordVariable),
       async ask(destination, wasRejected) {
         if (wasRejected) terminal.say(`sudo on ${destination} rejected that password`);
-        password = await (await import('./prompts/ask.js')).askExistingSecret(`Password for sudo on ${destination}`);
+        password = await (await import('./prompts/ask.ts')).askExistingSecret(`Password for sudo on ${destination}`);
         return password;
       },
     },
@@ -36,14 +36,14 @@ function poolOptions({ terminal, environment, signal }: Context, { debug }: Glob
 /** A user, role or profile that a command does not know may be in the plan file, where it waits for an apply. */
 async function mentionPendingEdits(context: Context, error: unknown): Promise<void> {
   if (!(error instanceof WizardError) || !['answer-refused', 'no-such-user', 'usage'].includes(error.code)) return;
-  const { parseDirPlan, listPendingFields, withPendingEdits } = await import('../../dir/plan-store.js');
+  const { parseDirPlan, listPendingFields, withPendingEdits } = await import('../../dir/plan-store.ts');
   const { dir, terminal } = context;
   const fields = await withPendingEdits(context)
     .then(({ edited }) => parseDirPlan(dir, edited?.text ?? ''))
     .then(({ plan }) => listPendingFields({ plan, dir }))
     .catch(() => []);
   if (fields.length === 0) return;
-  const { formatFields } = await import('../../plan/differences.js');
+  const { formatFields } = await import('../../plan/differences.ts');
   terminal.say(`note: this command does not see the edits that wait for ${command('apply')}: ${formatFields(fields)}`);
 }
 
@@ -64,8 +64,8 @@ export function runGuarded(
     if (given.dryRun !== true && !leavesRootKit.test(entry.name)) await ensureRootKit(context);
     if (!mayChange) return run();
     // Import the guard lazily, because it loads every runtime, which read-only commands do not need.
-    const { guardChange } = await import('../../operations/guard.js');
-    const { watchInstallers } = await import('./outdated-installers.js');
+    const { guardChange } = await import('../../operations/guard.ts');
+    const { watchInstallers } = await import('./outdated-installers.ts');
     const watched = reportsInstallers.test(entry.name) ? run : () => watchInstallers(context, run);
     return guardChange(context, effects, watched).catch(async (error: unknown) => {
       if (effects.applies === undefined) await mentionPendingEdits(context, error);

@@ -1,7 +1,7 @@
 import { type Command, Help, type HelpConfiguration } from 'commander';
-import { everydayCommands, helpSections } from './catalogue/catalogue.js';
-import { type CliCommand, defaultDir, type HelpTexts } from './command.js';
-import { wrapCommand, wrapText } from './wrap.js';
+import { everydayCommands, helpSections } from './catalogue/catalogue.ts';
+import { type CliCommand, defaultDir, type HelpTexts } from './command.ts';
+import { wrapCommand, wrapText } from './wrap.ts';
 
 // Formats --help: lines fit the terminal and wrap between words.
 

@@ -1,6 +1,6 @@
-import { parseArchitecture } from '../../members/packaging/platform.js';
-import type { InstallerRelease } from '../../members/packaging/release.js';
-import { type Options, parseReleaseOptions } from './catalogue/options.js';
+import { parseArchitecture } from '../../members/packaging/platform.ts';
+import type { InstallerRelease } from '../../members/packaging/release.ts';
+import { type Options, parseReleaseOptions } from './catalogue/options.ts';
 
 /**
  * Reads the options of `deploy --script` and `init --installers` that select what the installers contain.

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates/shell';
-import { mainScriptPath } from '../../version.js';
+import { mainScriptPath } from '../../version.ts';
 
 /**
  * The node_modules folder in npx's cache, if `npx FILE` or `npx URL` installed this copy. Suggested commands then need

@@ -1,7 +1,7 @@
 // Pure functions that lay out messages.
 
 import { stripVTControlCharacters, type styleText } from 'node:util';
-import { wrapText } from './wrap.js';
+import { wrapText } from './wrap.ts';
 
 export type Style = Parameters<typeof styleText>[0];
 

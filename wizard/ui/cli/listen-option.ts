@@ -1,16 +1,16 @@
 // Converts `--listen` to the addresses of local members and their portal.
 
-import { findFreePort, type PortProbe, probePort } from '../../members/runtime/ports.js';
-import { resolveHost } from '../../members/runtime/ssh/survey.js';
-import { isForeignAddress, isOwnHost } from '../../members/runtime/ssh/this-machine.js';
-import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.js';
-import type { FieldEdit } from '../../plan/field-edits.js';
-import { type Member, type Plan, peerHostOf } from '../../plan/plan.js';
-import { hostRule } from '../../plan/rules.js';
-import { defaultPortal, newPortalGraceDays } from '../../plan/values.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { usageError } from '../../util/errors/usage.js';
-import { detectHostAddress } from '../../util/host-address.js';
+import { findFreePort, type PortProbe, probePort } from '../../members/runtime/ports.ts';
+import { resolveHost } from '../../members/runtime/ssh/survey.ts';
+import { isForeignAddress, isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
+import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import type { FieldEdit } from '../../plan/field-edits.ts';
+import { type Member, type Plan, peerHostOf } from '../../plan/plan.ts';
+import { hostRule } from '../../plan/rules.ts';
+import { defaultPortal, newPortalGraceDays } from '../../plan/values.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { detectHostAddress } from '../../util/host-address.ts';
 
 export type LocalAddress = Pick<Member, 'host' | 'listen'>;
 

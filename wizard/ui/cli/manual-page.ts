@@ -1,7 +1,7 @@
-import { commands } from './catalogue/catalogue.js';
-import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './command.js';
+import { commands } from './catalogue/catalogue.ts';
+import { type CliCommand, globalOptions, type HelpTexts, type ParsedCommand } from './command.ts';
 
-// Generates the manual page quorate(1) from the catalogue of commands. scripts/bundle.mjs writes it to a file.
+// Generates the manual page quorate(1) from the catalogue of commands. scripts/bundle.ts writes it to a file.
 
 /**
  * Escapes text for roff: backslashes, hyphens, non-ASCII characters, and lines that would begin like a roff request.

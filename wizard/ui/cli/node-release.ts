@@ -1,4 +1,4 @@
-import type { Terminal } from './terminal.js';
+import type { Terminal } from './terminal.ts';
 
 /** When each major version of Node.js stops getting security fixes (https://github.com/nodejs/release). */
 const endOfLife: Readonly<Record<number, string>> = { 26: '2029-04-30' };

@@ -1,9 +1,9 @@
 // Warns when a command outdates the installers in DIR. An old installer may lack a user's removal or a revocation.
 
-import { findOutdatedInstallers, type OutdatedInstallers } from '../../members/runtime/written-installers.js';
-import { type ExitCode, WizardError } from '../../util/errors/errors.js';
-import { renderCommand } from '../../util/errors/hints.js';
-import type { Context } from './command.js';
+import { findOutdatedInstallers, type OutdatedInstallers } from '../../members/runtime/written-installers.ts';
+import { type ExitCode, WizardError } from '../../util/errors/errors.ts';
+import { renderCommand } from '../../util/errors/hints.ts';
+import type { Context } from './command.ts';
 
 /** A damaged state file is left to the command, which reports or repairs it. */
 const findIfReadable = (dir: string): Promise<OutdatedInstallers | undefined> =>

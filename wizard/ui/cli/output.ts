@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { isFolder, isNonRegularFile, replaceFile } from '#pki';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Terminal } from './terminal.js';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Terminal } from './terminal.ts';
 
 /**
  * Writes to a user-supplied destination. `-` is stdout; a device or pipe is written directly; any other file is

@@ -1,9 +1,9 @@
 import type { PkiError } from '#pki';
-import type { PassphraseSource } from '../../dir/authority.js';
-import { usageError } from '../../util/errors/usage.js';
-import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from './given-secrets.js';
-import { askExistingSecret, askNewSecret } from './prompts/ask.js';
-import type { Terminal } from './terminal.js';
+import type { PassphraseSource } from '../../dir/authority.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { newPassphraseVariable, passphraseVariable, readSecretFromFdOrEnv } from './given-secrets.ts';
+import { askExistingSecret, askNewSecret } from './prompts/ask.ts';
+import type { Terminal } from './terminal.ts';
 
 // Provides the passphrase of the CA key. It is read once per run, from a file descriptor, an environment variable or a
 // prompt. It is never taken from an argument, which every user of the machine can read.

@@ -1,6 +1,6 @@
 // Keeps progress output off the screen while a prompt may be on it. The state is global, like the process's terminal.
 
-import { eraseLiveLines } from './live-lines.js';
+import { eraseLiveLines } from './live-lines.ts';
 
 let openPrompts = 0;
 let onChange: (() => void) | undefined;

@@ -1,9 +1,9 @@
 import { debuglog } from 'node:util';
-import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
-import { formatPlanFinding, type PlanFinding } from '../../util/errors/finding.js';
-import { storeErrorHint } from '../../util/errors/store-hints.js';
-import { isRefusal } from '../../util/errors/work.js';
-import type { Terminal } from './terminal.js';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import { formatPlanFinding, type PlanFinding } from '../../util/errors/finding.ts';
+import { storeErrorHint } from '../../util/errors/store-hints.ts';
+import { isRefusal } from '../../util/errors/work.ts';
+import type { Terminal } from './terminal.ts';
 
 // Prints all errors, as `error: what happened` followed by `hint: the next step`. Errors of other modules are
 // recognized by their fields, because importing their classes would load those modules.

@@ -1,11 +1,11 @@
 // What a command returns, and how it is printed.
 
-import { isRefuted, membersOf, reportVerifications, type Verification } from '../../access/probes/verification.js';
-import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
-import type { GlobalOptions, jsonOption } from './command.js';
-import type { Outcome } from './layout.js';
-import type { OptionValues } from './option-types.js';
-import type { Terminal } from './terminal.js';
+import { isRefuted, membersOf, reportVerifications, type Verification } from '../../access/probes/verification.ts';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import type { GlobalOptions, jsonOption } from './command.ts';
+import type { Outcome } from './layout.ts';
+import type { OptionValues } from './option-types.ts';
+import type { Terminal } from './terminal.ts';
 
 /** What a command returns. The dispatcher prints it with `printResult`, in the order of these fields. */
 export interface CommandResult {

@@ -1,10 +1,10 @@
-import { generatePassword } from '../../dir/passwords.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { usageError } from '../../util/errors/usage.js';
-import { readSecretFromEnv, readSecretFromFd } from './given-secrets.js';
-import { askExistingSecret, askNewSecret } from './prompts/ask.js';
-import type { Terminal } from './terminal.js';
+import { generatePassword } from '../../dir/passwords.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { readSecretFromEnv, readSecretFromFd } from './given-secrets.ts';
+import { askExistingSecret, askNewSecret } from './prompts/ask.ts';
+import type { Terminal } from './terminal.ts';
 
 // Reads a password from a prompt, a file descriptor or an environment variable. Never from an argument, which every
 // user of the machine can read.

@@ -1,6 +1,6 @@
-import type { SkippedCheck } from '../../util/errors/skipped.js';
-import { pluralize } from '../../util/format.js';
-import type { Terminal } from './terminal.js';
+import type { SkippedCheck } from '../../util/errors/skipped.ts';
+import { pluralize } from '../../util/format.ts';
+import type { Terminal } from './terminal.ts';
 
 const maxPlaces = 4;
 

@@ -1,8 +1,8 @@
 // Declares the arguments and options of a command to commander.
 
 import { Option, Command as Parser } from 'commander';
-import { fieldsByOption } from './catalogue/aliases.js';
-import { globalOptions, type ParsedCommand } from './command.js';
+import { fieldsByOption } from './catalogue/aliases.ts';
+import { globalOptions, type ParsedCommand } from './command.ts';
 
 export const isOption = (arg: string): boolean => arg.startsWith('-') && arg !== '-';
 

@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
-import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../../util/format.js';
-import { relativeToCwd } from '../../util/paths.js';
+import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../../util/format.ts';
+import { relativeToCwd } from '../../util/paths.ts';
 import {
   type Fact,
   layOutChecklist,
@@ -17,10 +17,10 @@ import {
   type Style,
   shortenTimes,
   unlimitedColumns,
-} from './layout.js';
-import { eraseLiveLines } from './live-lines.js';
-import { isPrompting, watchPrompts } from './prompting.js';
-import { wrapText } from './wrap.js';
+} from './layout.ts';
+import { eraseLiveLines } from './live-lines.ts';
+import { isPrompting, watchPrompts } from './prompting.ts';
+import { wrapText } from './wrap.ts';
 
 // Results go to stdout, messages to stderr. A pipe gets the same messages as a terminal, without colour or wrapping.
 

@@ -1,5 +1,5 @@
-import { usageError } from '../../util/errors/usage.js';
-import type { ConnectionOptions } from './command.js';
+import { usageError } from '../../util/errors/usage.ts';
+import type { ConnectionOptions } from './command.ts';
 
 /**
  * Refuses credentials without endpoints. The command would ignore them, and act on DIR's cluster as root.

@@ -1,11 +1,11 @@
 // Reports a command line that can't run, with what to type instead.
 
-import { commandLineOf, type NextStep, renderHint, withCaller } from '../../util/errors/hints.js';
-import { cliInvocationName } from './invocation.js';
-import type { Attempt } from './suggestions/explain.js';
-import { diagnose } from './suggestions/mistakes.js';
-import { flagOf } from './syntax.js';
-import type { Terminal } from './terminal.js';
+import { commandLineOf, type NextStep, renderHint, withCaller } from '../../util/errors/hints.ts';
+import { cliInvocationName } from './invocation.ts';
+import type { Attempt } from './suggestions/explain.ts';
+import { diagnose } from './suggestions/mistakes.ts';
+import { flagOf } from './syntax.ts';
+import type { Terminal } from './terminal.ts';
 
 export interface Usage extends Attempt {
   readonly terminal: Terminal;

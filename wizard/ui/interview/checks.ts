@@ -1,25 +1,25 @@
 // Runs the checks that the wizard's questions depend on, and shows their progress.
 
-import { silentReporter, waitOptions } from '../../dir/session.js';
-import { engineFor } from '../../members/engine/engines.js';
-import { readLocalEtcd } from '../../members/engine/etcd-tools.js';
-import { defaultEtcdVersion } from '../../members/engine/etcd-versions.js';
-import { refuseFlawedEtcd } from '../../members/engine/flawed-etcd.js';
-import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.js';
-import { unusableHostsError } from '../../members/runtime/ssh/connect.js';
-import { currentSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import { type ServerFacts, surveyServers } from '../../members/runtime/ssh/survey.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { hasHostUpkeep, type Plan } from '../../plan/plan.js';
-import { publicAddress } from '../../plan/server-addresses.js';
-import { parseServerList } from '../../plan/server-list.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Context } from '../cli/command.js';
-import { ignoreTypeAhead } from '../cli/prompts/ask.js';
-import type { SetupChecks } from '../cli/prompts/machine-facts.js';
-import { runsLocally } from '../cli/prompts/offers.js';
-import { checkLocalMembers } from './local-checks.js';
-import { checkOwnCa } from './own-ca.js';
+import { silentReporter, waitOptions } from '../../dir/session.ts';
+import { engineFor } from '../../members/engine/engines.ts';
+import { readLocalEtcd } from '../../members/engine/etcd-tools.ts';
+import { defaultEtcdVersion } from '../../members/engine/etcd-versions.ts';
+import { refuseFlawedEtcd } from '../../members/engine/flawed-etcd.ts';
+import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.ts';
+import { unusableHostsError } from '../../members/runtime/ssh/connect.ts';
+import { currentSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import { type ServerFacts, surveyServers } from '../../members/runtime/ssh/survey.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { hasHostUpkeep, type Plan } from '../../plan/plan.ts';
+import { publicAddress } from '../../plan/server-addresses.ts';
+import { parseServerList } from '../../plan/server-list.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Context } from '../cli/command.ts';
+import { ignoreTypeAhead } from '../cli/prompts/ask.ts';
+import type { SetupChecks } from '../cli/prompts/machine-facts.ts';
+import { runsLocally } from '../cli/prompts/offers.ts';
+import { checkLocalMembers } from './local-checks.ts';
+import { checkOwnCa } from './own-ca.ts';
 
 async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {
   const { terminal } = context;
@@ -55,8 +55,8 @@ export async function missingLocalEtcd(
 }
 
 async function findNodeObstacle(architecture: string | undefined): Promise<string | undefined> {
-  const { checkOwnNode } = await import('../../members/packaging/own-platform.js');
-  const { ownArchitecture } = await import('../../members/packaging/platform.js');
+  const { checkOwnNode } = await import('../../members/packaging/own-platform.ts');
+  const { ownArchitecture } = await import('../../members/packaging/platform.ts');
   return checkOwnNode(architecture ?? ownArchitecture());
 }
 
@@ -70,7 +70,7 @@ export async function fetchInstallerRelease(
   plan: Plan,
   release: InstallerRelease,
 ): Promise<undefined> {
-  const { fetchInstallerReleases } = await import('../../operations/deploy/deploy.js');
+  const { fetchInstallerReleases } = await import('../../operations/deploy/deploy.ts');
   const report = { ...silentReporter, progress: context.terminal.progress };
   await fetchInstallerReleases({ ...openWorkspace(context, plan), report }, withoutPlannedEtcd(plan, release));
 }
@@ -89,7 +89,7 @@ async function preflight(context: Context, plan: Plan, release: ReleaseOptions):
   }
   terminal.progress('running the preflight checks');
   ignoreTypeAhead();
-  await (await import('../../operations/deploy/hosts.js')).checkNewHosts(openWorkspace(context, plan), release);
+  await (await import('../../operations/deploy/hosts.ts')).checkNewHosts(openWorkspace(context, plan), release);
 }
 
 function asFailure(error: unknown): WizardError {

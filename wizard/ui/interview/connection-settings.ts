@@ -2,20 +2,20 @@
 
 import { join } from 'node:path';
 import { readCertificate } from '#pki';
-import { applicationFiles, applicationSettings, installFolder } from '../../artifacts/application-kit.js';
-import { kitFiles, kitFolder } from '../../dir/layout.js';
-import { currentTransport } from '../../members/client/transport.js';
+import { applicationFiles, applicationSettings, installFolder } from '../../artifacts/application-kit.ts';
+import { kitFiles, kitFolder } from '../../dir/layout.ts';
+import { currentTransport } from '../../members/client/transport.ts';
 import {
   type ApplicationUser,
   applications,
   applicationUsersOf,
   isGatewayUser,
   programName,
-} from '../../plan/applications.js';
-import { clientUrl, type Plan } from '../../plan/plan.js';
-import type { Context } from '../cli/command.js';
-import { exampleCommandLines, exampleUser, kitExampleLines } from '../cli/commands/next-lines.js';
-import { runsLocally } from '../cli/prompts/offers.js';
+} from '../../plan/applications.ts';
+import { clientUrl, type Plan } from '../../plan/plan.ts';
+import type { Context } from '../cli/command.ts';
+import { exampleCommandLines, exampleUser, kitExampleLines } from '../cli/commands/next-lines.ts';
+import { runsLocally } from '../cli/prompts/offers.ts';
 
 function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
   const path = terminal.path(join(dir, applicationFiles(user).settings));

@@ -3,26 +3,26 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { publicMode, writeNewFile } from '#pki';
-import { computePendingSteps } from '../../artifacts/apply.js';
-import { fitPlanToCa } from '../../certificates/ca.js';
-import { planFile } from '../../dir/layout.js';
-import { withLock } from '../../dir/lock.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { checkEdits } from '../../operations/apply/apply.js';
-import { needsOnlyFiles } from '../../operations/apply/idle.js';
-import { applyPlan } from '../../operations/apply/phases.js';
-import { findRefusedInputs } from '../../operations/edits/inputs.js';
-import { throwRefusals } from '../../operations/edits/refusals.js';
-import type { Plan } from '../../plan/plan.js';
-import { printNewPlan, printPlan } from '../../plan/print.js';
-import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { beginWork } from '../../util/errors/work.js';
-import { formatNames } from '../../util/format.js';
-import type { Context } from '../cli/command.js';
-import { formatApplySteps } from '../cli/commands/apply.js';
-import { findPlan, readWorkspace, withEditedPlan } from '../cli/commands/plan-file.js';
-import { warnIfNodeOutdated } from '../cli/node-release.js';
+import { computePendingSteps } from '../../artifacts/apply.ts';
+import { fitPlanToCa } from '../../certificates/ca.ts';
+import { planFile } from '../../dir/layout.ts';
+import { withLock } from '../../dir/lock.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { checkEdits } from '../../operations/apply/apply.ts';
+import { needsOnlyFiles } from '../../operations/apply/idle.ts';
+import { applyPlan } from '../../operations/apply/phases.ts';
+import { findRefusedInputs } from '../../operations/edits/inputs.ts';
+import { throwRefusals } from '../../operations/edits/refusals.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { printNewPlan, printPlan } from '../../plan/print.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { beginWork } from '../../util/errors/work.ts';
+import { formatNames } from '../../util/format.ts';
+import type { Context } from '../cli/command.ts';
+import { formatApplySteps } from '../cli/commands/apply.ts';
+import { findPlan, readWorkspace, withEditedPlan } from '../cli/commands/plan-file.ts';
+import { warnIfNodeOutdated } from '../cli/node-release.ts';
 
 /**
  * Creates the error for a plan in DIR that differs from the requested plan.

@@ -1,11 +1,11 @@
 // "Change something" and "Add users and roles". The summary's rows are the menu, and each opens its few answers.
 
-import { formatPlanPermissions } from '../../access/format-access.js';
-import type { Fact } from '../cli/layout.js';
-import { type Entry, runPagedEntry } from '../cli/prompts/entries.js';
-import { backAnswer, describeAnswer, type Prompter, type Question } from '../cli/prompts/question.js';
-import { hasAnswer } from './questions/answer-edits.js';
-import type { Change, Interview, InterviewState } from './questions/interview.js';
+import { formatPlanPermissions } from '../../access/format-access.ts';
+import type { Fact } from '../cli/layout.ts';
+import { type Entry, runPagedEntry } from '../cli/prompts/entries.ts';
+import { backAnswer, describeAnswer, type Prompter, type Question } from '../cli/prompts/question.ts';
+import { hasAnswer } from './questions/answer-edits.ts';
+import type { Change, Interview, InterviewState } from './questions/interview.ts';
 import {
   deletedAnswer,
   exampleUser,
@@ -14,7 +14,7 @@ import {
   namesId,
   type UserGroup,
   userGroups,
-} from './questions/user-groups.js';
+} from './questions/user-groups.ts';
 
 export interface Editing {
   readonly prompter: Prompter;

@@ -3,16 +3,16 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { authorityFiles, readCertificates } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
-import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
-import { applicationOf } from '../../plan/applications.js';
-import { isFilesOnly, type Plan } from '../../plan/plan.js';
-import { parseServerList } from '../../plan/server-list.js';
-import type { Context } from '../cli/command.js';
-import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
-import type { Answers } from '../cli/prompts/question.js';
-import { planDiffers } from './create.js';
-import { answersFromOptions, applyEditOptions, type InitOptions } from './given-answers.js';
+import { pkiFolder } from '../../dir/layout.ts';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
+import { applicationOf } from '../../plan/applications.ts';
+import { isFilesOnly, type Plan } from '../../plan/plan.ts';
+import { parseServerList } from '../../plan/server-list.ts';
+import type { Context } from '../cli/command.ts';
+import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.ts';
+import type { Answers } from '../cli/prompts/question.ts';
+import { planDiffers } from './create.ts';
+import { answersFromOptions, applyEditOptions, type InitOptions } from './given-answers.ts';
 
 function matchesAnswers(plan: Plan, answers: Answers): boolean {
   const [first] = plan.members;

@@ -2,25 +2,25 @@
 
 import { join } from 'node:path';
 import { decodeText, maxTextSize, type PkiError, readText } from '#pki';
-import { computePendingSteps, stepSummary } from '../../artifacts/apply.js';
-import { fitPlanToCa } from '../../certificates/ca.js';
-import { readDirKeyType } from '../../dir/key-type.js';
-import { planFile } from '../../dir/layout.js';
-import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { printPendingAccess } from '../../operations/credentials/pending-access.js';
-import { createsAuthority } from '../../operations/plan-files.js';
-import { listEditedFields } from '../../plan/differences.js';
-import { type ParsedPlan, parsePlanText } from '../../plan/parse.js';
-import { defaultPlan, type Plan } from '../../plan/plan.js';
-import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
-import { pluralize } from '../../util/format.js';
-import { readAtMost } from '../../util/input.js';
-import type { Context } from '../cli/command.js';
-import { exampleCommandLines } from '../cli/commands/next-lines.js';
-import { confirm } from '../cli/prompts/ask.js';
-import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.js';
-import { printPlanFinding } from '../cli/report.js';
+import { computePendingSteps, stepSummary } from '../../artifacts/apply.ts';
+import { fitPlanToCa } from '../../certificates/ca.ts';
+import { readDirKeyType } from '../../dir/key-type.ts';
+import { planFile } from '../../dir/layout.ts';
+import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { printPendingAccess } from '../../operations/credentials/pending-access.ts';
+import { createsAuthority } from '../../operations/plan-files.ts';
+import { listEditedFields } from '../../plan/differences.ts';
+import { type ParsedPlan, parsePlanText } from '../../plan/parse.ts';
+import { defaultPlan, type Plan } from '../../plan/plan.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
+import { pluralize } from '../../util/format.ts';
+import { readAtMost } from '../../util/input.ts';
+import type { Context } from '../cli/command.ts';
+import { exampleCommandLines } from '../cli/commands/next-lines.ts';
+import { confirm } from '../cli/prompts/ask.ts';
+import { canDeployOverSsh, runsLocally, shouldEncryptCaKey } from '../cli/prompts/offers.ts';
+import { printPlanFinding } from '../cli/report.ts';
 import {
   announceFolder,
   nothingWritten,
@@ -28,11 +28,11 @@ import {
   previewFolder,
   refuseUnusableInputs,
   writeFolder,
-} from './create.js';
-import { applyEditOptions, hasEditOptions, type InitOptions } from './given-answers.js';
-import { installOnServers, startOnThisMachine } from './install.js';
-import { summarizePlan } from './questions/summary.js';
-import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
+} from './create.ts';
+import { applyEditOptions, hasEditOptions, type InitOptions } from './given-answers.ts';
+import { installOnServers, startOnThisMachine } from './install.ts';
+import { summarizePlan } from './questions/summary.ts';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.ts';
 
 const stdin = '-';
 

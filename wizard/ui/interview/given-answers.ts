@@ -1,21 +1,21 @@
 // Converts the arguments and options of `quorate init` to answers for the wizard's questions.
 
 import { quoteShellIfNeeded } from '#templates';
-import { isVersion } from '../../members/packaging/downloads.js';
-import { parseArchitecture } from '../../members/packaging/platform.js';
-import { editedValue, parseAssignment, splitAssignments } from '../../plan/field-edits.js';
-import { type ParsedPlan, parsePlan } from '../../plan/parse.js';
-import type { Plan } from '../../plan/plan.js';
-import { parseServerList } from '../../plan/server-list.js';
-import { describeReplacedEdits, firstMistake } from '../../plan/typed-edits.js';
-import { runModes } from '../../plan/values.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import type { Options } from '../cli/catalogue/options.js';
-import { splitListenOption } from '../cli/listen-option.js';
-import type { Answers } from '../cli/prompts/question.js';
-import { applyAnswerEdits } from './questions/answer-edits.js';
+import { isVersion } from '../../members/packaging/downloads.ts';
+import { parseArchitecture } from '../../members/packaging/platform.ts';
+import { editedValue, parseAssignment, splitAssignments } from '../../plan/field-edits.ts';
+import { type ParsedPlan, parsePlan } from '../../plan/parse.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { parseServerList } from '../../plan/server-list.ts';
+import { describeReplacedEdits, firstMistake } from '../../plan/typed-edits.ts';
+import { runModes } from '../../plan/values.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import type { Options } from '../cli/catalogue/options.ts';
+import { splitListenOption } from '../cli/listen-option.ts';
+import type { Answers } from '../cli/prompts/question.ts';
+import { applyAnswerEdits } from './questions/answer-edits.ts';
 
 export type InitOptions = Omit<Options<'init'>, 'etcd'> & { readonly etcd?: string | undefined };
 

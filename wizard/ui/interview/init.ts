@@ -1,12 +1,12 @@
-import { warnOfOrphans } from '../../operations/apply/up.js';
-import type { Plan } from '../../plan/plan.js';
-import type { ExitCode, WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import type { Options } from '../cli/catalogue/options.js';
-import type { Context } from '../cli/command.js';
-import { findPlan, readPlan, withEditedPlan } from '../cli/commands/plan-file.js';
-import { answersFromOptions, describeReplacedAssignments, readInitOptions, refuseMixtures } from './given-answers.js';
+import { warnOfOrphans } from '../../operations/apply/up.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { ExitCode, WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import type { Options } from '../cli/catalogue/options.ts';
+import type { Context } from '../cli/command.ts';
+import { findPlan, readPlan, withEditedPlan } from '../cli/commands/plan-file.ts';
+import { answersFromOptions, describeReplacedAssignments, readInitOptions, refuseMixtures } from './given-answers.ts';
 
 /** Creates the error for a run without a terminal or `--yes`, so that a cron job can't create a cluster by accident. */
 function unattended({ dir }: Context, existing: Plan | undefined, hasAnswers: boolean): WizardError {
@@ -33,11 +33,11 @@ export async function initCommand(context: Context, options: Options<'init'>): P
     throw unattended(context, applied, hasAnswers);
   if (applied === undefined) await warnOfOrphans(context);
   const isGuided = asks && file === undefined;
-  if (applied !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.js')).runMenu(context);
+  if (applied !== undefined && isGuided && !hasAnswers && !dryRun) return (await import('./menu.ts')).runMenu(context);
   const existing = applied && (await readPlan(await withEditedPlan(context)));
   if (existing === undefined && (hasAnswers || isGuided))
-    return (await import('./new-cluster.js')).setUpNewCluster(context, given, asks);
+    return (await import('./new-cluster.ts')).setUpNewCluster(context, given, asks);
   if (existing !== undefined && hasAnswers)
-    return (await import('./new-cluster.js')).resumeSetup(context, given, existing, asks);
-  return (await import('./from-plan.js')).initFromPlan(context, given, existing, asks);
+    return (await import('./new-cluster.ts')).resumeSetup(context, given, existing, asks);
+  return (await import('./from-plan.ts')).initFromPlan(context, given, existing, asks);
 }

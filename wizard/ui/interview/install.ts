@@ -2,26 +2,26 @@
 
 import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { allowsPortal } from '../../certificates/plan-edits.js';
-import { withRootClient } from '../../members/client/client.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { isBackgroundPortalAlive } from '../../operations/portal/background.js';
-import { startPortal } from '../../operations/portal/start.js';
-import { firstExpiryDay, scheduleRenewal } from '../../operations/timer/renewal.js';
-import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../operations/timer/timer.js';
-import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { asCancelled, type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
-import type { Finding } from '../../util/errors/finding.js';
-import { command } from '../../util/errors/hints.js';
-import type { Context } from '../cli/command.js';
-import { suggestUpkeep } from '../cli/commands/next-lines.js';
-import { confirm } from '../cli/prompts/ask.js';
-import { printSummary } from '../cli/result.js';
-import { printConnectionSettings } from './connection-settings.js';
-import { kitFacts } from './kit-facts.js';
-import { attempt } from './run-task.js';
+import { allowsPortal } from '../../certificates/plan-edits.ts';
+import { withRootClient } from '../../members/client/client.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { isBackgroundPortalAlive } from '../../operations/portal/background.ts';
+import { startPortal } from '../../operations/portal/start.ts';
+import { firstExpiryDay, scheduleRenewal } from '../../operations/timer/renewal.ts';
+import { lingerCommand, timerStopsAtLogout, timerUnitName } from '../../operations/timer/timer.ts';
+import { hasHostUpkeep, type Plan, type PortalSettings, serviceName } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { asCancelled, type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
+import type { Finding } from '../../util/errors/finding.ts';
+import { command } from '../../util/errors/hints.ts';
+import type { Context } from '../cli/command.ts';
+import { suggestUpkeep } from '../cli/commands/next-lines.ts';
+import { confirm } from '../cli/prompts/ask.ts';
+import { printSummary } from '../cli/result.ts';
+import { printConnectionSettings } from './connection-settings.ts';
+import { kitFacts } from './kit-facts.ts';
+import { attempt } from './run-task.ts';
 
 async function suggestNextUser({ terminal, dir }: Context): Promise<void> {
   if (await allowsPortal(dir)) terminal.next('invite a colleague', command('invite NAME'));
@@ -42,7 +42,7 @@ export async function startOnThisMachine(
   plan: Plan,
   { portal, printConnection = printConnectionSettings, firstAdded }: StartOptions = {},
 ): Promise<void> {
-  const { startLocalCluster } = await import('../../operations/apply/up.js');
+  const { startLocalCluster } = await import('../../operations/apply/up.ts');
   const workspace = openWorkspace(context, plan);
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);

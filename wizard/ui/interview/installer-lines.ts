@@ -2,11 +2,11 @@
 
 import { basename, join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { type SshPlan, type SshTarget, sshArguments } from '../../members/runtime/ssh/ssh.js';
-import { urlHost } from '../../plan/address.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { parseServer } from '../../plan/server-list.js';
-import type { Context } from '../cli/command.js';
+import { type SshPlan, type SshTarget, sshArguments } from '../../members/runtime/ssh/ssh.ts';
+import { urlHost } from '../../plan/address.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import { parseServer } from '../../plan/server-list.ts';
+import type { Context } from '../cli/command.ts';
 
 const commandLine = (...words: readonly string[]): string => words.map(quoteShellIfNeeded).join(' ');
 

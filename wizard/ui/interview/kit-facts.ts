@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { findWithheldKits } from '../../artifacts/withheld-kits.js';
-import { kitFolder } from '../../dir/layout.js';
-import { isFilesOnly, kitUsersOf, type Plan, rootUserAndRole } from '../../plan/plan.js';
-import { formatNames } from '../../util/format.js';
-import type { Context } from '../cli/command.js';
-import type { Fact } from '../cli/layout.js';
+import { findWithheldKits } from '../../artifacts/withheld-kits.ts';
+import { kitFolder } from '../../dir/layout.ts';
+import { isFilesOnly, kitUsersOf, type Plan, rootUserAndRole } from '../../plan/plan.ts';
+import { formatNames } from '../../util/format.ts';
+import type { Context } from '../cli/command.ts';
+import type { Fact } from '../cli/layout.ts';
 
 const maxNames = 6;
 

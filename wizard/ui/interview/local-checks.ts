@@ -2,15 +2,15 @@
 
 import { access, constants, readdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { probePort } from '../../members/runtime/ports.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { resolveHost } from '../../members/runtime/ssh/survey.js';
-import { isOwnHost } from '../../members/runtime/ssh/this-machine.js';
-import { isIpAddress, isLoopback } from '../../plan/address.js';
-import type { Member, Plan } from '../../plan/plan.js';
-import { listenAddressOf } from '../../plan/portal-listen.js';
-import { WizardError } from '../../util/errors/errors.js';
-import { command } from '../../util/errors/hints.js';
+import { probePort } from '../../members/runtime/ports.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { resolveHost } from '../../members/runtime/ssh/survey.ts';
+import { isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
+import { isIpAddress, isLoopback } from '../../plan/address.ts';
+import type { Member, Plan } from '../../plan/plan.ts';
+import { listenAddressOf } from '../../plan/portal-listen.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import { command } from '../../util/errors/hints.ts';
 
 const unfit = (what: string, hint: string): WizardError => new WizardError('host-unfit', what, { hint });
 

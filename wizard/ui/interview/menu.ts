@@ -1,29 +1,29 @@
 // The menu of an existing cluster.
 
-import type { RotationStage } from '../../dir/rotation-stage.js';
-import type { DoctorFinding } from '../../doctor/finding.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { observeHealth } from '../../operations/health/observe.js';
-import { findProblems } from '../../operations/health/problems.js';
-import { hasSystemd } from '../../operations/timer/timer.js';
-import type { Plan } from '../../plan/plan.js';
-import { isLongLived } from '../../plan/validity.js';
-import { type ExitCode, exitCodes } from '../../util/errors/errors.js';
-import type { Context } from '../cli/command.js';
-import { readPlan } from '../cli/commands/plan-file.js';
-import { ignoreTypeAhead } from '../cli/prompts/ask.js';
-import { askForCommands, type Words } from '../cli/prompts/dialogue.js';
-import { type Entry, runEntry } from '../cli/prompts/entries.js';
-import { type Form, withForm } from '../cli/prompts/form.js';
-import { backAnswer } from '../cli/prompts/question.js';
-import type { Terminal } from '../cli/terminal.js';
-import { printConnectionSettings } from './connection-settings.js';
-import { concludeInstallation, setUpRenewal } from './install.js';
-import { installersTask } from './questions/installers-task.js';
-import type { MenuTask } from './questions/task.js';
-import { scheduleTask, settingsGroup, statusTask, type TaskGroup, taskGroups } from './questions/tasks.js';
-import { awaitsInstallers, installTask, problemLines, stateLine, suggestTasks } from './questions/unfinished.js';
-import { attempt, runCommands } from './run-task.js';
+import type { RotationStage } from '../../dir/rotation-stage.ts';
+import type { DoctorFinding } from '../../doctor/finding.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { observeHealth } from '../../operations/health/observe.ts';
+import { findProblems } from '../../operations/health/problems.ts';
+import { hasSystemd } from '../../operations/timer/timer.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { isLongLived } from '../../plan/validity.ts';
+import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import type { Context } from '../cli/command.ts';
+import { readPlan } from '../cli/commands/plan-file.ts';
+import { ignoreTypeAhead } from '../cli/prompts/ask.ts';
+import { askForCommands, type Words } from '../cli/prompts/dialogue.ts';
+import { type Entry, runEntry } from '../cli/prompts/entries.ts';
+import { type Form, withForm } from '../cli/prompts/form.ts';
+import { backAnswer } from '../cli/prompts/question.ts';
+import type { Terminal } from '../cli/terminal.ts';
+import { printConnectionSettings } from './connection-settings.ts';
+import { concludeInstallation, setUpRenewal } from './install.ts';
+import { installersTask } from './questions/installers-task.ts';
+import type { MenuTask } from './questions/task.ts';
+import { scheduleTask, settingsGroup, statusTask, type TaskGroup, taskGroups } from './questions/tasks.ts';
+import { awaitsInstallers, installTask, problemLines, stateLine, suggestTasks } from './questions/unfinished.ts';
+import { attempt, runCommands } from './run-task.ts';
 
 function taskEntry(context: Context, form: Form, plan: Plan, task: MenuTask): Entry {
   const perform = async (commands: readonly Words[]): Promise<void> => {

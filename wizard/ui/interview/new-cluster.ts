@@ -1,24 +1,24 @@
 // `quorate init` with the wizard's questions, or with answers from the command line.
 
-import { waitOptions } from '../../dir/session.js';
-import { installEtcdTools } from '../../members/engine/etcd-tools.js';
-import { releaseWords } from '../../members/packaging/release.js';
-import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.js';
-import { isFilesOnly, type Plan } from '../../plan/plan.js';
-import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.js';
-import { parseReleaseOptions } from '../cli/catalogue/options.js';
-import type { Context } from '../cli/command.js';
-import { runsLocally } from '../cli/prompts/offers.js';
-import { missingLocalEtcd } from './checks.js';
-import { interviewForSetup } from './conversation.js';
-import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.js';
-import { requireSamePlan } from './existing-plan.js';
-import type { InitOptions } from './given-answers.js';
-import { installOnServers, startOnThisMachine } from './install.js';
-import { checkPortalPort } from './local-checks.js';
-import { importChosenCa } from './own-ca.js';
-import type { Setup } from './setup.js';
-import { concludeWrittenFiles, prepareInstallers } from './written-files.js';
+import { waitOptions } from '../../dir/session.ts';
+import { installEtcdTools } from '../../members/engine/etcd-tools.ts';
+import { releaseWords } from '../../members/packaging/release.ts';
+import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.ts';
+import { isFilesOnly, type Plan } from '../../plan/plan.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
+import { parseReleaseOptions } from '../cli/catalogue/options.ts';
+import type { Context } from '../cli/command.ts';
+import { runsLocally } from '../cli/prompts/offers.ts';
+import { missingLocalEtcd } from './checks.ts';
+import { interviewForSetup } from './conversation.ts';
+import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.ts';
+import { requireSamePlan } from './existing-plan.ts';
+import type { InitOptions } from './given-answers.ts';
+import { installOnServers, startOnThisMachine } from './install.ts';
+import { checkPortalPort } from './local-checks.ts';
+import { importChosenCa } from './own-ca.ts';
+import type { Setup } from './setup.ts';
+import { concludeWrittenFiles, prepareInstallers } from './written-files.ts';
 
 /** Asks for everything, including the passphrase of the CA key, before anything is written. */
 async function decide(context: Context, given: InitOptions, asks: boolean): Promise<Setup | ExitCode> {

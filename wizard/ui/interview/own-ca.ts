@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import { authorityPublicKey, authorityState, PkiError, validateAuthorityChain } from '#pki';
-import { importCa, type SuppliedCa } from '../../certificates/ca.js';
-import { findPlanConflicts, withNeededPeerDomain } from '../../certificates/ca-checks.js';
-import { pkiFolder } from '../../dir/layout.js';
-import type { Plan } from '../../plan/plan.js';
-import { WizardError } from '../../util/errors/errors.js';
-import type { Context } from '../cli/command.js';
-import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.js';
-import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.js';
+import { importCa, type SuppliedCa } from '../../certificates/ca.ts';
+import { findPlanConflicts, withNeededPeerDomain } from '../../certificates/ca-checks.ts';
+import { pkiFolder } from '../../dir/layout.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { WizardError } from '../../util/errors/errors.ts';
+import type { Context } from '../cli/command.ts';
+import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.ts';
+import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.ts';
 
 /**
  * Opens the user's CA, and checks that it can issue the plan's certificates. Changes nothing.

@@ -2,17 +2,17 @@
 
 import { join } from 'node:path';
 import { type Certificate, dayMs, readCertificates } from '#pki';
-import { pkiFolder } from '../../dir/layout.js';
-import { type FieldEdit, formatFieldEdit } from '../../plan/field-edits.js';
-import { type Plan, plannedEtcdPath, portalUrl } from '../../plan/plan.js';
-import { defaultPki } from '../../plan/values.js';
-import { escapeInvisible, pluralize } from '../../util/format.js';
-import type { Context } from '../cli/command.js';
-import type { Fact } from '../cli/layout.js';
-import { runsLocally } from '../cli/prompts/offers.js';
-import { type ChoiceRow, createChoiceQuestion, type Question } from '../cli/prompts/question.js';
-import { summarizePlan } from './questions/summary.js';
-import type { Setup } from './setup.js';
+import { pkiFolder } from '../../dir/layout.ts';
+import { type FieldEdit, formatFieldEdit } from '../../plan/field-edits.ts';
+import { type Plan, plannedEtcdPath, portalUrl } from '../../plan/plan.ts';
+import { defaultPki } from '../../plan/values.ts';
+import { escapeInvisible, pluralize } from '../../util/format.ts';
+import type { Context } from '../cli/command.ts';
+import type { Fact } from '../cli/layout.ts';
+import { runsLocally } from '../cli/prompts/offers.ts';
+import { type ChoiceRow, createChoiceQuestion, type Question } from '../cli/prompts/question.ts';
+import { summarizePlan } from './questions/summary.ts';
+import type { Setup } from './setup.ts';
 
 /** The choice that switches to the other engine, whose name is its value. */
 const otherEngineChoice = ({ cluster }: Plan): ChoiceRow =>

@@ -1,13 +1,13 @@
 // Turns a task of the wizard into a command, and runs it.
 
-import { currentSshPool } from '../../members/runtime/ssh/ssh-pool.js';
-import { type ExitCode, WizardError } from '../../util/errors/errors.js';
-import type { Context } from '../cli/command.js';
-import { askForCommands, type Words } from '../cli/prompts/dialogue.js';
-import type { Form } from '../cli/prompts/form.js';
-import { type Answer, backAnswer } from '../cli/prompts/question.js';
-import { reportError } from '../cli/report.js';
-import type { MenuTask } from './questions/task.js';
+import { currentSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import { type ExitCode, WizardError } from '../../util/errors/errors.ts';
+import type { Context } from '../cli/command.ts';
+import { askForCommands, type Words } from '../cli/prompts/dialogue.ts';
+import type { Form } from '../cli/prompts/form.ts';
+import { type Answer, backAnswer } from '../cli/prompts/question.ts';
+import { reportError } from '../cli/report.ts';
+import type { MenuTask } from './questions/task.ts';
 
 /**
  * Runs a step and reports its error, so that the wizard can continue. Ctrl-C is rethrown.

@@ -1,17 +1,17 @@
 // What the wizard has decided, and `init` then carries out.
 
-import type { SuppliedCa } from '../../certificates/ca.js';
-import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.js';
-import type { Plan } from '../../plan/plan.js';
-import type { SetupChecks } from '../cli/prompts/machine-facts.js';
-import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.js';
-import type { Answers } from '../cli/prompts/question.js';
-import { isReachable } from './questions/addresses.js';
-import { editsFromAnswers, hasAnswer } from './questions/answer-edits.js';
-import { releaseFromAnswers, uncheckedId } from './questions/answers.js';
-import { chosenCa } from './questions/ca-questions.js';
-import { installersFromAnswers } from './questions/installer-questions.js';
-import { chosenPasswords, firstAddedUser } from './questions/user-groups.js';
+import type { SuppliedCa } from '../../certificates/ca.ts';
+import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { SetupChecks } from '../cli/prompts/machine-facts.ts';
+import { canDeployOverSsh, runsLocally } from '../cli/prompts/offers.ts';
+import type { Answers } from '../cli/prompts/question.ts';
+import { isReachable } from './questions/addresses.ts';
+import { editsFromAnswers, hasAnswer } from './questions/answer-edits.ts';
+import { releaseFromAnswers, uncheckedId } from './questions/answers.ts';
+import { chosenCa } from './questions/ca-questions.ts';
+import { installersFromAnswers } from './questions/installer-questions.ts';
+import { chosenPasswords, firstAddedUser } from './questions/user-groups.ts';
 
 export interface Setup {
   readonly plan: Plan;

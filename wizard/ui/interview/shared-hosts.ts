@@ -1,9 +1,9 @@
 // Finds members whose different names or addresses lead to one host. Over SSH, the login finds them instead.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { resolveHost } from '../../members/runtime/ssh/survey.js';
-import { canonicalHost, isIpAddress } from '../../plan/address.js';
-import type { Member } from '../../plan/plan.js';
+import { resolveHost } from '../../members/runtime/ssh/survey.ts';
+import { canonicalHost, isIpAddress } from '../../plan/address.ts';
+import type { Member } from '../../plan/plan.ts';
 
 const lookupMs = 2_000;
 

@@ -2,26 +2,26 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { withoutWithheldKits } from '../../artifacts/withheld-kits.js';
-import { installGuideFile, membersFolder } from '../../dir/layout.js';
-import { type InstallerRelease, type ReleaseOptions, releaseWords } from '../../members/packaging/release.js';
-import { runtimeFor } from '../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../members/workspace.js';
-import { hasHostUpkeep, isFilesOnly, type Plan, plannedEtcdPath } from '../../plan/plan.js';
-import { command } from '../../util/errors/hints.js';
-import { usageError } from '../../util/errors/usage.js';
-import { formatNames } from '../../util/format.js';
-import type { Context } from '../cli/command.js';
-import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.js';
-import { parseInstallerOptions } from '../cli/installer-options.js';
-import type { Fact } from '../cli/layout.js';
-import { printSummary } from '../cli/result.js';
-import { fetchInstallerRelease, withoutPlannedEtcd } from './checks.js';
-import { pointToApplicationKits } from './connection-settings.js';
-import { describeFolder } from './create.js';
-import type { InitOptions } from './given-answers.js';
-import { suggestCopyingInstallers } from './installer-lines.js';
-import { kitFacts } from './kit-facts.js';
+import { withoutWithheldKits } from '../../artifacts/withheld-kits.ts';
+import { installGuideFile, membersFolder } from '../../dir/layout.ts';
+import { type InstallerRelease, type ReleaseOptions, releaseWords } from '../../members/packaging/release.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../members/workspace.ts';
+import { hasHostUpkeep, isFilesOnly, type Plan, plannedEtcdPath } from '../../plan/plan.ts';
+import { command } from '../../util/errors/hints.ts';
+import { usageError } from '../../util/errors/usage.ts';
+import { formatNames } from '../../util/format.ts';
+import type { Context } from '../cli/command.ts';
+import { suggestInstallation, warnOfOutdatedInstallers } from '../cli/commands/installation-steps.ts';
+import { parseInstallerOptions } from '../cli/installer-options.ts';
+import type { Fact } from '../cli/layout.ts';
+import { printSummary } from '../cli/result.ts';
+import { fetchInstallerRelease, withoutPlannedEtcd } from './checks.ts';
+import { pointToApplicationKits } from './connection-settings.ts';
+import { describeFolder } from './create.ts';
+import type { InitOptions } from './given-answers.ts';
+import { suggestCopyingInstallers } from './installer-lines.ts';
+import { kitFacts } from './kit-facts.ts';
 
 const labelsByExtension: Readonly<Record<string, string>> = {
   '.service': 'Unit',
@@ -88,7 +88,7 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
   const workspace = openWorkspace(context, plan);
   const folder = join(dir, membersFolder);
   if (installers !== undefined) {
-    const { writeInstallers } = await import('../../operations/deploy/deploy.js');
+    const { writeInstallers } = await import('../../operations/deploy/deploy.ts');
     terminal.progress('writing the installers');
     await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
   }

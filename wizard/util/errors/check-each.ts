@@ -1,4 +1,4 @@
-import { WizardError } from './errors.js';
+import { WizardError } from './errors.ts';
 
 /**
  * Checks all items in turn, so that the user learns of all mistakes at once.

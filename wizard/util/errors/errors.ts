@@ -1,5 +1,5 @@
-import type { PlanFinding } from './finding.js';
-import { type Hint, type NextStep, renderHint } from './hints.js';
+import type { PlanFinding } from './finding.ts';
+import { type Hint, type NextStep, renderHint } from './hints.ts';
 
 /** Every error code of the wizard. */
 type WizardErrorCode =

@@ -1,5 +1,5 @@
 import type { ClusterError, ClusterErrorCode } from '#cluster';
-import { command, completeStoreHint } from './hints.js';
+import { command, completeStoreHint } from './hints.ts';
 
 // Hints for store errors, whose messages come from etcd and have none.
 

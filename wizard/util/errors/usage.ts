@@ -1,7 +1,7 @@
-import { didYouMean } from '../nearest.js';
-import { WizardError } from './errors.js';
-import type { Finding } from './finding.js';
-import type { Hint } from './hints.js';
+import { didYouMean } from '../nearest.ts';
+import { WizardError } from './errors.ts';
+import type { Finding } from './finding.ts';
+import type { Hint } from './hints.ts';
 
 // Usage errors.
 

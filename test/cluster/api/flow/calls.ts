@@ -1,9 +1,9 @@
 import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
 import type { ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import type { TestFront } from '../http/front.js';
-import { framed, openSession, type RawCall } from '../raw-calls.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import type { TestFront } from '../http/front.ts';
+import { framed, openSession, type RawCall } from '../raw-calls.ts';
 
 export const connectTo = (t: ExecutionContext, front: TestFront): ClientHttp2Session =>
   openSession(t, { ...front, endpoint: front.url });

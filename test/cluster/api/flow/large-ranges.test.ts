@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { until } from '../../../support/wait.js';
-import { get, put } from '../../store/operations.js';
-import { startFront } from '../http/front.js';
-import { ask, statusText } from '../raw-calls.js';
-import { connectTo, putCall, rangeCall, sendOnly } from './calls.js';
+import { until } from '../../../support/wait.ts';
+import { get, put } from '../../store/operations.ts';
+import { startFront } from '../http/front.ts';
+import { ask, statusText } from '../raw-calls.ts';
+import { connectTo, putCall, rangeCall, sendOnly } from './calls.ts';
 
 const prefix = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };
 const list = rangeCall(prefix);

@@ -1,10 +1,10 @@
 import test, { type ExecutionContext } from 'ava';
-import { type LogFields, silentLogger } from '../../../../cluster/logger.js';
-import { kvMethods, leaseMethods, lockMethods, watchMethods } from '../../../../cluster/wire/services.js';
-import { Client, type Outcome } from '../../../limits/client.js';
-import { inBatches, openWatch, times, watchThroughGateway } from '../../../limits/loads.js';
-import { until } from '../../../support/wait.js';
-import { type FrontOptions, startFront } from '../http/front.js';
+import { type LogFields, silentLogger } from '../../../../cluster/logger.ts';
+import { kvMethods, leaseMethods, lockMethods, watchMethods } from '../../../../cluster/wire/services.ts';
+import { Client, type Outcome } from '../../../limits/client.ts';
+import { inBatches, openWatch, times, watchThroughGateway } from '../../../limits/loads.ts';
+import { until } from '../../../support/wait.ts';
+import { type FrontOptions, startFront } from '../http/front.ts';
 
 const refusedAtLimit = 'refused a call at a limit';
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { RangeBudget } from '../../../../cluster/api/flow/range-budget.js';
-import { fc } from '../../../support/fast-check.js';
-import { recordingLogger } from '../../../support/recording-logger.js';
-import { until } from '../../../support/wait.js';
-import { heldAnswers, readerOf } from './readers.js';
+import { RangeBudget } from '../../../../cluster/api/flow/range-budget.ts';
+import { fc } from '../../../support/fast-check.ts';
+import { recordingLogger } from '../../../support/recording-logger.ts';
+import { until } from '../../../support/wait.ts';
+import { heldAnswers, readerOf } from './readers.ts';
 
 const limits = { connectionBytes: 10, allBytes: 100 };
 

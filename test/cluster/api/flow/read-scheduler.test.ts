@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from 'ava';
-import type { CallContext } from '../../../../cluster/api/context.js';
-import { ReadScheduler } from '../../../../cluster/api/flow/read-scheduler.js';
-import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
-import { TurnBudget } from '../../../../cluster/turn-budget.js';
-import { heldAnswers, readerOf } from './readers.js';
+import type { CallContext } from '../../../../cluster/api/context.ts';
+import { ReadScheduler } from '../../../../cluster/api/flow/read-scheduler.ts';
+import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.ts';
+import { TurnBudget } from '../../../../cluster/turn-budget.ts';
+import { heldAnswers, readerOf } from './readers.ts';
 
 /** A turn of the loop takes so long: others are at work in it. */
 const turnMs = 0.1;

@@ -1,7 +1,7 @@
-import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.js';
-import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.js';
-import { UnreadResponseBudget } from '../../../../cluster/api/flow/unread-responses.js';
-import { silentLogger } from '../../../../cluster/logger.js';
+import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.ts';
+import type { UnreadResponses } from '../../../../cluster/api/flow/unread-responses.ts';
+import { UnreadResponseBudget } from '../../../../cluster/api/flow/unread-responses.ts';
+import { silentLogger } from '../../../../cluster/logger.ts';
 
 const limits: UnreadResponseLimits = { connectionBytes: 1024 ** 2, allBytes: 16 * 1024 ** 2, stallMs: 1000 };
 

@@ -1,10 +1,10 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import test from 'ava';
-import { SendWindow } from '../../../../cluster/api/flow/send-window.js';
-import { UnreadResponseBudget } from '../../../../cluster/api/flow/unread-responses.js';
-import { unreadResponseLimits } from '../../../../cluster/api/limits.js';
-import { silentLogger } from '../../../../cluster/logger.js';
+import { SendWindow } from '../../../../cluster/api/flow/send-window.ts';
+import { UnreadResponseBudget } from '../../../../cluster/api/flow/unread-responses.ts';
+import { unreadResponseLimits } from '../../../../cluster/api/limits.ts';
+import { silentLogger } from '../../../../cluster/logger.ts';
 
 const mebibyte = 1024 ** 2;
 

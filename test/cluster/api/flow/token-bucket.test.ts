@@ -1,5 +1,5 @@
 import test from 'ava';
-import { TokenBucket } from '../../../../cluster/api/flow/token-bucket.js';
+import { TokenBucket } from '../../../../cluster/api/flow/token-bucket.ts';
 
 test('a bucket allows its burst, then its rate, and saves no more than the burst', (t) => {
   const bucket = new TokenBucket({ burst: 10, perSecond: 4 });

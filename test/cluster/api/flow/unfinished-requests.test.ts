@@ -3,12 +3,12 @@ import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 
 import { connect, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods, watchMethods } from '../../../../cluster/wire/services.js';
-import { callFrames, opening, rawConnection } from '../../../support/raw-http2.js';
-import { until } from '../../../support/wait.js';
-import { startFront, type TestFront } from '../http/front.js';
-import { ask, framed, openSession, statusText } from '../raw-calls.js';
-import { connectTo } from './calls.js';
+import { kvMethods, watchMethods } from '../../../../cluster/wire/services.ts';
+import { callFrames, opening, rawConnection } from '../../../support/raw-http2.ts';
+import { until } from '../../../support/wait.ts';
+import { startFront, type TestFront } from '../http/front.ts';
+import { ask, framed, openSession, statusText } from '../raw-calls.ts';
+import { connectTo } from './calls.ts';
 
 const { put } = kvMethods;
 const putOf = (bytes: number): Buffer =>

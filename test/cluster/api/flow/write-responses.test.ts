@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { until } from '../../../support/wait.js';
-import { put } from '../../store/operations.js';
-import { startFront } from '../http/front.js';
-import { ask, framed, type RawCall, statusText } from '../raw-calls.js';
-import { connectTo, putCall, rangeCall, sendOnly } from './calls.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { until } from '../../../support/wait.ts';
+import { put } from '../../store/operations.ts';
+import { startFront } from '../http/front.ts';
+import { ask, framed, type RawCall, statusText } from '../raw-calls.ts';
+import { connectTo, putCall, rangeCall, sendOnly } from './calls.ts';
 
 const key = Buffer.from('key');
 const valueBytes = 100_000;

@@ -2,14 +2,14 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { StreamBudget } from '../../../../cluster/api/flow/open-streams.js';
-import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.js';
-import { GrpcCall } from '../../../../cluster/api/grpc/call.js';
-import { Connection } from '../../../../cluster/api/grpc/connection.js';
-import { streamLimits } from '../../../../cluster/api/limits.js';
-import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.js';
-import { heldAnswers } from '../flow/readers.js';
-import { framed } from '../raw-calls.js';
+import { StreamBudget } from '../../../../cluster/api/flow/open-streams.ts';
+import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.ts';
+import { GrpcCall } from '../../../../cluster/api/grpc/call.ts';
+import { Connection } from '../../../../cluster/api/grpc/connection.ts';
+import { streamLimits } from '../../../../cluster/api/limits.ts';
+import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.ts';
+import { heldAnswers } from '../flow/readers.ts';
+import { framed } from '../raw-calls.ts';
 
 /** A call as its handler sees it, and its stream as the client has it. */
 async function openCall(

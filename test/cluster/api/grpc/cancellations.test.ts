@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, constants } from 'node:http2';
 import test from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { leaseMethods } from '../../../../cluster/wire/services.js';
-import { recordingLogger } from '../../../support/recording-logger.js';
-import { until } from '../../../support/wait.js';
-import { connectTo, putCall } from '../flow/calls.js';
-import { startFront } from '../http/front.js';
-import { ask, framed, statusText } from '../raw-calls.js';
+import { leaseMethods } from '../../../../cluster/wire/services.ts';
+import { recordingLogger } from '../../../support/recording-logger.ts';
+import { until } from '../../../support/wait.ts';
+import { connectTo, putCall } from '../flow/calls.ts';
+import { startFront } from '../http/front.ts';
+import { ask, framed, statusText } from '../raw-calls.ts';
 
 const put = putCall({ key: Buffer.from('k') });
 const headers = { ':method': 'POST', ':path': leaseMethods.leaseKeepAlive.path, 'content-type': 'application/grpc' };

@@ -1,5 +1,5 @@
 import type { ExecutionContext } from 'ava';
-import { startFront } from '../http/front.js';
+import { startFront } from '../http/front.ts';
 
 // A client port in a process of its own, whose heap can be limited: tells its URL, and ends with whoever started it.
 

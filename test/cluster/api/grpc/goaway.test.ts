@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import test from 'ava';
 import { Etcd3 } from 'etcd3';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { startFront } from '../http/front.js';
-import { ask, framed, openSession, statusText } from '../raw-calls.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { startFront } from '../http/front.ts';
+import { ask, framed, openSession, statusText } from '../raw-calls.ts';
 
 const { put } = kvMethods;
 const request = { path: put.path, chunks: [framed(etcdserverpb.PutRequest.encode({ key: Buffer.of(1) }).finish())] };

@@ -3,10 +3,10 @@ import { constants } from 'node:http2';
 import { Client, credentials } from '@grpc/grpc-js';
 import test from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
-import { until } from '../../../support/wait.js';
-import { startMember } from '../member.js';
-import { ask, framed, openSession, type RawCall, statusText } from '../raw-calls.js';
+import { healthMethods, kvMethods } from '../../../../cluster/wire/services.ts';
+import { until } from '../../../support/wait.ts';
+import { startMember } from '../member.ts';
+import { ask, framed, openSession, type RawCall, statusText } from '../raw-calls.ts';
 
 // gRPC over HTTP/2 (PROTOCOL-HTTP2.md) where the clients that judge us elsewhere never tread.
 

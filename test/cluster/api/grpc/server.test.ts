@@ -4,14 +4,14 @@ import { createServer } from 'node:tls';
 import { Client, credentials, Metadata, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
-import type { EtcdClient } from '../../../../cluster/client/client.js';
-import { ClusterError, type ClusterErrorCode } from '../../../../cluster/errors.js';
-import { noMember, revision } from '../../../../cluster/numbers.js';
-import { putOperation, rangeOperation } from '../../../../cluster/operations/kv.js';
-import type { Method } from '../../../../cluster/wire/method.js';
-import { healthMethods, kvMethods } from '../../../../cluster/wire/services.js';
-import { type TestAuthority, testAuthority } from '../../../support/certificates.js';
-import { startMember, type TestMember } from '../member.js';
+import type { EtcdClient } from '../../../../cluster/client/client.ts';
+import { ClusterError, type ClusterErrorCode } from '../../../../cluster/errors.ts';
+import { noMember, revision } from '../../../../cluster/numbers.ts';
+import { putOperation, rangeOperation } from '../../../../cluster/operations/kv.ts';
+import type { Method } from '../../../../cluster/wire/method.ts';
+import { healthMethods, kvMethods } from '../../../../cluster/wire/services.ts';
+import { type TestAuthority, testAuthority } from '../../../support/certificates.ts';
+import { startMember, type TestMember } from '../member.ts';
 
 // conformance: Health.Check{*} Health.List Health.Watch{*} Cluster.MemberList Maintenance.Status
 

@@ -2,13 +2,13 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { connect } from '../../../../cluster/client/client.js';
+import { connect } from '../../../../cluster/client/client.ts';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods, leaseMethods } from '../../../../cluster/wire/services.js';
-import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.js';
-import { framed } from '../raw-calls.js';
+import { kvMethods, leaseMethods } from '../../../../cluster/wire/services.ts';
+import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.ts';
+import { framed } from '../raw-calls.ts';
 
-const program = fileURLToPath(new URL('front-process.js', import.meta.url));
+const program = fileURLToPath(new URL('front-process.ts', import.meta.url));
 
 /** Each byte in a DATA frame of its own. */
 function inBytes(stream: number, content: Buffer): Buffer {

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Settings } from 'node:http2';
 import test, { type ExecutionContext } from 'ava';
-import { startFront } from '../http/front.js';
+import { startFront } from '../http/front.ts';
 
 async function toldStreams(t: ExecutionContext, maxStreams?: number): Promise<number | undefined> {
   const { url } = await startFront(t, maxStreams === undefined ? {} : { maxStreams });

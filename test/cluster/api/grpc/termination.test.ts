@@ -2,15 +2,15 @@ import { once } from 'node:events';
 import { createSecureServer, type ServerHttp2Session } from 'node:http2';
 import { type AddressInfo, createConnection, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { TerminationDetector } from '../../../../cluster/api/grpc/termination.js';
-import type { WatchHub } from '../../../../cluster/watch/watch-hub.js';
-import { watchMethods } from '../../../../cluster/wire/services.js';
-import { bytes } from '../../../support/bytes.js';
-import { testAuthority } from '../../../support/certificates.js';
-import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.js';
-import { until, within } from '../../../support/wait.js';
-import { startFront } from '../http/front.js';
-import { framed } from '../raw-calls.js';
+import { TerminationDetector } from '../../../../cluster/api/grpc/termination.ts';
+import type { WatchHub } from '../../../../cluster/watch/watch-hub.ts';
+import { watchMethods } from '../../../../cluster/wire/services.ts';
+import { bytes } from '../../../support/bytes.ts';
+import { testAuthority } from '../../../support/certificates.ts';
+import { callFrames, frame, opening, rawConnection } from '../../../support/raw-http2.ts';
+import { until, within } from '../../../support/wait.ts';
+import { startFront } from '../http/front.ts';
+import { framed } from '../raw-calls.ts';
 
 const settingsAck = frame('settings', 1, 0, Buffer.of());
 

@@ -1,6 +1,6 @@
-import { etcdMinorVersion, startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { post, startFront } from './front.js';
+import { etcdMinorVersion, startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { post, startFront } from './front.ts';
 
 // The same requests to ours and to a real etcd's gateway, in order: later ones build on what earlier ones left behind.
 

@@ -1,17 +1,17 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { parseAddress } from '../../../../cluster/address.js';
-import type { AuditSink } from '../../../../cluster/api/audit.js';
-import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.js';
-import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.js';
-import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/http/origins.js';
-import { Listener } from '../../../../cluster/listener/listener.js';
-import { type Logger, silentLogger } from '../../../../cluster/logger.js';
-import { TlsMaterial } from '../../../../cluster/tls/material.js';
-import type { TestAuthority } from '../../../support/certificates.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { startMember, type TestMember } from '../member.js';
+import { parseAddress } from '../../../../cluster/address.ts';
+import type { AuditSink } from '../../../../cluster/api/audit.ts';
+import type { UnreadResponseLimits } from '../../../../cluster/api/flow/stalls.ts';
+import { GrpcServer, type GrpcServerOptions } from '../../../../cluster/api/grpc/server.ts';
+import { allowAllOrigins, type OriginOptions } from '../../../../cluster/api/http/origins.ts';
+import { Listener } from '../../../../cluster/listener/listener.ts';
+import { type Logger, silentLogger } from '../../../../cluster/logger.ts';
+import { TlsMaterial } from '../../../../cluster/tls/material.ts';
+import type { TestAuthority } from '../../../support/certificates.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { startMember, type TestMember } from '../member.ts';
 
 export interface TestFront extends TestMember {
   readonly url: string;

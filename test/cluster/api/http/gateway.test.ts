@@ -3,9 +3,9 @@ import { get, request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect } from 'node:http2';
 import { text as readText } from 'node:stream/consumers';
 import test, { type ExecutionContext } from 'ava';
-import { gatewayPaths } from '../../../../cluster/api/http/gateway-paths.js';
-import { memberId, revision } from '../../../../cluster/numbers.js';
-import { post, startFront, type TestFront } from './front.js';
+import { gatewayPaths } from '../../../../cluster/api/http/gateway-paths.ts';
+import { memberId, revision } from '../../../../cluster/numbers.ts';
+import { post, startFront, type TestFront } from './front.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const key = base64('k');

@@ -2,11 +2,11 @@ import { once } from 'node:events';
 import { type ClientHttp2Stream, connect } from 'node:http2';
 import test from 'ava';
 import { etcdserverpb, v3lockpb } from '../../../../cluster/wire/generated/messages.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { framed } from '../raw-calls.js';
-import { readExposition } from './exposition.js';
-import { startFront } from './front.js';
+import { startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { framed } from '../raw-calls.ts';
+import { readExposition } from './exposition.ts';
+import { startFront } from './front.ts';
 
 // How grpc_server_handled_total counts calls whose clients do not wait for their end.
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
-import { post, startFront } from './front.js';
+import { post, startFront } from './front.ts';
 
 test('a put is not made if its client has left before the gateway was loaded', async (t) => {
   const { front, kv, url } = await startFront(t);

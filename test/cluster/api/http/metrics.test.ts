@@ -2,14 +2,14 @@ import { request as httpRequest } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import test from 'ava';
-import { memberId, noMember, revision } from '../../../../cluster/numbers.js';
-import { leaseMethods, watchMethods } from '../../../../cluster/wire/services.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { ask, framed, openSession } from '../raw-calls.js';
-import { type Family, readExposition } from './exposition.js';
-import { post, startFront } from './front.js';
+import { memberId, noMember, revision } from '../../../../cluster/numbers.ts';
+import { leaseMethods, watchMethods } from '../../../../cluster/wire/services.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { ask, framed, openSession } from '../raw-calls.ts';
+import { type Family, readExposition } from './exposition.ts';
+import { post, startFront } from './front.ts';
 
 async function scrape(url: string): Promise<ReadonlyMap<string, Family>> {
   const response = await fetch(`${url}/metrics`, { headers: { connection: 'close' } });

@@ -1,9 +1,9 @@
 import test, { type ExecutionContext } from 'ava';
-import { noMember } from '../../../../cluster/numbers.js';
-import type { AlarmKind } from '../../../../cluster/operations/action.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { startFront } from './front.js';
+import { noMember } from '../../../../cluster/numbers.ts';
+import type { AlarmKind } from '../../../../cluster/operations/action.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { startFront } from './front.ts';
 
 const ask = async (url: string, method = 'GET'): Promise<readonly [status: number, body: string]> => {
   const response = await fetch(url, { method, headers: { connection: 'close' } });

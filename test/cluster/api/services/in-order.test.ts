@@ -1,5 +1,5 @@
 import test from 'ava';
-import { mapConcurrentInOrder } from '../../../../cluster/api/services/lease.js';
+import { mapConcurrentInOrder } from '../../../../cluster/api/services/lease.ts';
 
 /** Answers that a test gives when it likes. */
 function runner() {

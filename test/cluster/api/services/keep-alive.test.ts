@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { opening, rawConnection } from '../../../support/raw-http2.js';
-import { startFront } from '../http/front.js';
-import { ask, openSession, statusText } from '../raw-calls.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { opening, rawConnection } from '../../../support/raw-http2.ts';
+import { startFront } from '../http/front.ts';
+import { ask, openSession, statusText } from '../raw-calls.ts';
 
 const keepalive = { intervalMs: 50, timeoutMs: 200 };
 

@@ -1,17 +1,17 @@
 import { once } from 'node:events';
 import test, { type ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
-import { leaseId, noMember, revision } from '../../../../cluster/numbers.js';
-import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
+import { leaseId, noMember, revision } from '../../../../cluster/numbers.ts';
+import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.ts';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { authMethods, kvMethods, leaseMethods } from '../../../../cluster/wire/services.js';
-import { bytes } from '../../../support/bytes.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import * as op from '../../auth/operations.js';
-import { ended, GrpcJs, verdict } from '../grpc-js.js';
-import { startMember } from '../member.js';
+import { authMethods, kvMethods, leaseMethods } from '../../../../cluster/wire/services.ts';
+import { bytes } from '../../../support/bytes.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import * as op from '../../auth/operations.ts';
+import { ended, GrpcJs, verdict } from '../grpc-js.ts';
+import { startMember } from '../member.ts';
 
 // conformance: Lease.LeaseGrant{*} Lease.LeaseRevoke{*} Lease.LeaseTimeToLive{*} Lease.LeaseLeases Lease.LeaseKeepAlive{*}
 

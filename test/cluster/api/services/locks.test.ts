@@ -1,15 +1,15 @@
 import test, { type ExecutionContext } from 'ava';
 import Long from 'long';
-import { grpcCodes } from '../../../../cluster/errors.js';
-import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.js';
+import { grpcCodes } from '../../../../cluster/errors.ts';
+import { int64ToBigInt, int64ToNumber } from '../../../../cluster/wire/fields.ts';
 import type { v3electionpb } from '../../../../cluster/wire/generated/messages.js';
-import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.js';
-import { bytes } from '../../../support/bytes.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { ended, GrpcJs, verdict } from '../grpc-js.js';
-import { startMember } from '../member.js';
+import { electionMethods, kvMethods, leaseMethods, lockMethods } from '../../../../cluster/wire/services.ts';
+import { bytes } from '../../../support/bytes.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { ended, GrpcJs, verdict } from '../grpc-js.ts';
+import { startMember } from '../member.ts';
 
 // conformance: Lock.Lock{*} Lock.Unlock{*}
 // conformance: Election.Campaign{*} Election.Proclaim{*} Election.Leader{*} Election.Observe{*} Election.Resign{*}

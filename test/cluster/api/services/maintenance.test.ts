@@ -1,14 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { systemClock } from '../../../../cluster/clock.js';
-import { Compactor } from '../../../../cluster/member/compactor.js';
-import { formatHexId, memberId, noMember } from '../../../../cluster/numbers.js';
-import { kvMethods, maintenanceMethods } from '../../../../cluster/wire/services.js';
-import { until } from '../../../support/wait.js';
-import { addPasswordless, addRole, enable, grant } from '../../auth/operations.js';
-import { startMember, type TestMember } from '../member.js';
-import { ask, framed, openSession, statusText } from '../raw-calls.js';
-import { answered, callsTo } from '../situations.js';
+import { systemClock } from '../../../../cluster/clock.ts';
+import { Compactor } from '../../../../cluster/member/compactor.ts';
+import { formatHexId, memberId, noMember } from '../../../../cluster/numbers.ts';
+import { kvMethods, maintenanceMethods } from '../../../../cluster/wire/services.ts';
+import { until } from '../../../support/wait.ts';
+import { addPasswordless, addRole, enable, grant } from '../../auth/operations.ts';
+import { startMember, type TestMember } from '../member.ts';
+import { ask, framed, openSession, statusText } from '../raw-calls.ts';
+import { answered, callsTo } from '../situations.ts';
 
 // conformance: Maintenance.Downgrade{*} Maintenance.MoveLeader{*} Maintenance.Alarm{*}
 

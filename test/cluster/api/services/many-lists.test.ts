@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava';
-import { index } from '../../../../cluster/numbers.js';
+import { index } from '../../../../cluster/numbers.ts';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { freshStore } from '../../store/folder.js';
-import { put } from '../../store/operations.js';
-import { connectTo, rangeCall } from '../flow/calls.js';
-import { startFront } from '../http/front.js';
-import { ask, statusText } from '../raw-calls.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { freshStore } from '../../store/folder.ts';
+import { put } from '../../store/operations.ts';
+import { connectTo, rangeCall } from '../flow/calls.ts';
+import { startFront } from '../http/front.ts';
+import { ask, statusText } from '../raw-calls.ts';
 
 const keys = 150;
 /** Each list has another end, so that no two can share a count. */

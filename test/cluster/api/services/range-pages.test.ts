@@ -1,9 +1,9 @@
 import test from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { del, put } from '../../store/operations.js';
-import { connectTo, rangeCall } from '../flow/calls.js';
-import { startFront } from '../http/front.js';
-import { ask, statusText } from '../raw-calls.js';
+import { del, put } from '../../store/operations.ts';
+import { connectTo, rangeCall } from '../flow/calls.ts';
+import { startFront } from '../http/front.ts';
+import { ask, statusText } from '../raw-calls.ts';
 
 const list = rangeCall({ key: Buffer.from('k'), rangeEnd: Buffer.from('l') });
 const keys = Array.from({ length: 300 }, (_, n) => `k${100 + n}`);

@@ -1,11 +1,11 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { noMember, revision } from '../../../../cluster/numbers.js';
-import { putOperation } from '../../../../cluster/operations/kv.js';
-import { int64ToNumber } from '../../../../cluster/wire/fields.js';
+import { noMember, revision } from '../../../../cluster/numbers.ts';
+import { putOperation } from '../../../../cluster/operations/kv.ts';
+import { int64ToNumber } from '../../../../cluster/wire/fields.ts';
 import type { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { startMember, type TestMember } from '../member.js';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { startMember, type TestMember } from '../member.ts';
 
 // conformance: KV.RangeStream{*}
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { SlowRequestLog } from '../../../../cluster/api/services/slow-requests.js';
-import { recordingLogger } from '../../../support/recording-logger.js';
+import { SlowRequestLog } from '../../../../cluster/api/services/slow-requests.ts';
+import { recordingLogger } from '../../../support/recording-logger.ts';
 
 const limits = { readMs: 100, requestMs: 300 };
 

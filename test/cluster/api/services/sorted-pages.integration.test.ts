@@ -1,11 +1,11 @@
 import test, { type ExecutionContext } from 'ava';
-import type { KeyValue } from '../../../../cluster/operations/kv.js';
+import type { KeyValue } from '../../../../cluster/operations/kv.ts';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { rangeFromProto } from '../../../../cluster/wire/requests.js';
-import { put } from '../../store/operations.js';
-import { connectTo, rangeCall } from '../flow/calls.js';
-import { startFront } from '../http/front.js';
-import { ask } from '../raw-calls.js';
+import { rangeFromProto } from '../../../../cluster/wire/requests.ts';
+import { put } from '../../store/operations.ts';
+import { connectTo, rangeCall } from '../flow/calls.ts';
+import { startFront } from '../http/front.ts';
+import { ask } from '../raw-calls.ts';
 
 type Request = etcdserverpb.RangeRequest.$Properties;
 

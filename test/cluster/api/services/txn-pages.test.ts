@@ -1,12 +1,12 @@
 import test, { type ExecutionContext } from 'ava';
 import { etcdserverpb } from '../../../../cluster/wire/generated/messages.js';
-import { txnFromProto } from '../../../../cluster/wire/requests.js';
-import { txnResponse } from '../../../../cluster/wire/responses.js';
-import { kvMethods } from '../../../../cluster/wire/services.js';
-import { del, put } from '../../store/operations.js';
-import { connectTo } from '../flow/calls.js';
-import { post, startFront } from '../http/front.js';
-import { ask, framed, statusText } from '../raw-calls.js';
+import { txnFromProto } from '../../../../cluster/wire/requests.ts';
+import { txnResponse } from '../../../../cluster/wire/responses.ts';
+import { kvMethods } from '../../../../cluster/wire/services.ts';
+import { del, put } from '../../store/operations.ts';
+import { connectTo } from '../flow/calls.ts';
+import { post, startFront } from '../http/front.ts';
+import { ask, framed, statusText } from '../raw-calls.ts';
 
 const { TxnRequest, TxnResponse } = etcdserverpb;
 type Request = etcdserverpb.TxnRequest.$Properties;

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { checkTxn } from '../../../../cluster/api/services/validation.js';
-import type { Operation } from '../../../../cluster/operations/kv.js';
-import { del, fromKey, get, put, txn } from '../../store/operations.js';
+import { checkTxn } from '../../../../cluster/api/services/validation.ts';
+import type { Operation } from '../../../../cluster/operations/kv.ts';
+import { del, fromKey, get, put, txn } from '../../store/operations.ts';
 
 const maxOps = 128;
 const many = (count: number): Operation[] => Array.from({ length: count }, (_, n) => put(`k${n}`, ''));

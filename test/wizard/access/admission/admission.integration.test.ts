@@ -2,12 +2,12 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { freePort } from '../../../support/ports.js';
-import { runHere } from '../../../support/quorate.js';
-import { run } from '../../decisions/fixtures.js';
-import { testKeyAtPortal, testKeyInDir } from './keys.js';
-import { testName } from './names.js';
-import { approveCsr, attempt, createSite, newKey, readKey, type Site } from './world.js';
+import { freePort } from '../../../support/ports.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { run } from '../../decisions/fixtures.ts';
+import { testKeyAtPortal, testKeyInDir } from './keys.ts';
+import { testName } from './names.ts';
+import { approveCsr, attempt, createSite, newKey, readKey, type Site } from './world.ts';
 
 testKeyInDir('the revocation of an earlier certificate');
 testKeyAtPortal('a kit in DIR');

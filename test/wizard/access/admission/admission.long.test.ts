@@ -1,7 +1,7 @@
 // The rows that admission.integration.test.ts leaves out.
 
-import { testKeyAtPortal, testKeyInDir } from './keys.js';
-import { testName } from './names.js';
+import { testKeyAtPortal, testKeyInDir } from './keys.ts';
+import { testName } from './names.ts';
 
 testKeyInDir('a revocation by name');
 testKeyInDir('a second revocation with that reason');

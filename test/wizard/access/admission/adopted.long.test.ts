@@ -1,11 +1,11 @@
 import { appendFile, copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.js';
-import { Portal } from '../../../../wizard/portal/server/portal.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { adopted, test } from '../../operations/adopt/adopted.js';
-import { deviceOf, newKey, outcomeOf } from './world.js';
+import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.ts';
+import { Portal } from '../../../../wizard/portal/server/portal.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { adopted, test } from '../../operations/adopt/adopted.ts';
+import { deviceOf, newKey, outcomeOf } from './world.ts';
 
 test("the portal holds a leaver's name until the adopted etcd reads the revocation list", async (t) => {
   const { cluster, dir, run, handOut } = await adopted(t, { auth: 'certificate' });

@@ -6,15 +6,15 @@ import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { type Authority, keyToPem } from '#pki';
-import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
-import { withDirLedgers } from '../../../../wizard/dir/authority.js';
-import { openAuthority } from '../../../../wizard/library/authority.js';
-import { mergeRevocations } from '../../../../wizard/operations/sharing/revocations.js';
-import { issueUserCertificate } from '../../../../wizard/portal/issuing.js';
-import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
-import { createContext } from '../../decisions/fixtures.js';
+import { deviceIdOf } from '../../../../wizard/access/records/devices.ts';
+import { withDirLedgers } from '../../../../wizard/dir/authority.ts';
+import { openAuthority } from '../../../../wizard/library/authority.ts';
+import { mergeRevocations } from '../../../../wizard/operations/sharing/revocations.ts';
+import { issueUserCertificate } from '../../../../wizard/portal/issuing.ts';
+import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { createContext } from '../../decisions/fixtures.ts';
 import {
   approveCsr,
   attempt,
@@ -30,7 +30,7 @@ import {
   type Site,
   type World,
   writeCsr,
-} from './world.js';
+} from './world.ts';
 
 const kitCertificate = 'users/app/app.crt';
 const kitKey = 'users/app/app.key';

@@ -1,9 +1,9 @@
 // Every way to create a user, after every way to remove one whose certificate the store still accepts.
 
 import test from 'ava';
-import { maxProbes } from '../../../../wizard/access/probes/members.js';
-import { recordAdoptedUsers } from '../../../../wizard/dir/adoption.js';
-import { readPlan, run, writePlan } from '../../decisions/fixtures.js';
+import { maxProbes } from '../../../../wizard/access/probes/members.ts';
+import { recordAdoptedUsers } from '../../../../wizard/dir/adoption.ts';
+import { readPlan, run, writePlan } from '../../decisions/fixtures.ts';
 import {
   approveCsr,
   attempt,
@@ -14,7 +14,7 @@ import {
   newKey,
   outcomeOf,
   type World,
-} from './world.js';
+} from './world.ts';
 
 function addToPlan({ dir }: World, names: readonly string[]): void {
   const plan = readPlan(dir);

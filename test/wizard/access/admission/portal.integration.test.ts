@@ -8,12 +8,12 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
-import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.js';
-import { adminRoutes } from '../../../../wizard/portal/server/admin-routes.js';
-import { servePortal } from '../../../../wizard/portal/server/server.js';
-import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { readPlan, run, userTls, writePlan } from '../../decisions/fixtures.js';
+import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.ts';
+import { adminRoutes } from '../../../../wizard/portal/server/admin-routes.ts';
+import { servePortal } from '../../../../wizard/portal/server/server.ts';
+import { renewalRequestText, signText } from '../../../../wizard/portal/signed-renewal.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { readPlan, run, userTls, writePlan } from '../../decisions/fixtures.ts';
 import {
   attempt,
   createWorld,
@@ -25,7 +25,7 @@ import {
   outcomeOf,
   readKey,
   type World,
-} from './world.js';
+} from './world.ts';
 
 const sharedWorld = shared(async (t) => {
   const world = await createWorld(t);

@@ -6,15 +6,15 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { createCertificateRequest, dayMs } from '#pki';
-import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.js';
-import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.js';
-import { invite } from '../../../../wizard/portal/invite.js';
-import { Portal } from '../../../../wizard/portal/server/portal.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { runHere } from '../../../support/quorate.js';
-import { createContext, createPlan, membersAt, run, startStore, writeDir } from '../../decisions/fixtures.js';
-import { tokenIssuer } from '../../portal/token-issuer.js';
+import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.ts';
+import type { JoinResult } from '../../../../wizard/portal/enrolment/enrolment.ts';
+import { invite } from '../../../../wizard/portal/invite.ts';
+import { Portal } from '../../../../wizard/portal/server/portal.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { createContext, createPlan, membersAt, run, startStore, writeDir } from '../../decisions/fixtures.ts';
+import { tokenIssuer } from '../../portal/token-issuer.ts';
 
 export interface Site {
   readonly t: ExecutionContext;

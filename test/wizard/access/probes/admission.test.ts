@@ -4,10 +4,10 @@ import { pipeline } from 'node:stream';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
 import { type ConnectionFailure, connectionFailureOf } from '#cluster';
-import { type AdmissionTarget, isAdmitted, noCertificate } from '../../../../wizard/access/probes/admission.js';
-import type { Member } from '../../../../wizard/plan/plan.js';
-import { testAuthority } from '../../../support/certificates.js';
-import { freePort } from '../../../support/ports.js';
+import { type AdmissionTarget, isAdmitted, noCertificate } from '../../../../wizard/access/probes/admission.ts';
+import type { Member } from '../../../../wizard/plan/plan.ts';
+import { testAuthority } from '../../../support/certificates.ts';
+import { freePort } from '../../../support/ports.ts';
 
 /** A gRPC server that requires client certificates, behind a proxy that closes the connections with these numbers. */
 async function proxiedMember(t: ExecutionContext, closes: (count: number) => boolean = () => false) {

@@ -1,6 +1,6 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { adopted, test } from '../../operations/adopt/adopted.js';
+import { adopted, test } from '../../operations/adopt/adopted.ts';
 
 test('where passwords sign in, a revoked certificate without a user is reported as still working', async (t) => {
   const { cluster, run } = await adopted(t, { certificates: 'trusted', auth: 'password' });

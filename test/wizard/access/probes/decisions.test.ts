@@ -1,11 +1,11 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
-import { gatewayFindings } from '../../../../wizard/doctor/gateway.js';
-import { hostRemedy, meansLostData } from '../../../../wizard/members/runtime/log-patterns.js';
-import { parsePlan } from '../../../../wizard/plan/parse.js';
-import { sayCertificates } from '../../../../wizard/ui/cli/commands/status-tables.js';
-import { Terminal } from '../../../../wizard/ui/cli/terminal.js';
-import { freePort } from '../../../support/ports.js';
+import { gatewayFindings } from '../../../../wizard/doctor/gateway.ts';
+import { hostRemedy, meansLostData } from '../../../../wizard/members/runtime/log-patterns.ts';
+import { parsePlan } from '../../../../wizard/plan/parse.ts';
+import { sayCertificates } from '../../../../wizard/ui/cli/commands/status-tables.ts';
+import { Terminal } from '../../../../wizard/ui/cli/terminal.ts';
+import { freePort } from '../../../support/ports.ts';
 
 for (const [code, text, isLost] of [
   ['flag-refused', '--cert-file and --key-file must both be present, key-file is missing', false],

@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { endPassedGrants } from '../../../../wizard/access/end-dates.js';
-import { findEndDateProcess } from '../../../../wizard/dir/process-records.js';
-import { asUser, runEtcdctl } from '../../../support/etcdctl.js';
-import { isAlive, rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { TestClients } from '../../operations/credentials/clients.js';
+import { endPassedGrants } from '../../../../wizard/access/end-dates.ts';
+import { findEndDateProcess } from '../../../../wizard/dir/process-records.ts';
+import { asUser, runEtcdctl } from '../../../support/etcdctl.ts';
+import { isAlive, rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { TestClients } from '../../operations/credentials/clients.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

@@ -3,11 +3,11 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { TestClients } from '../../operations/credentials/clients.js';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { TestClients } from '../../operations/credentials/clients.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

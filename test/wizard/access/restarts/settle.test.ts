@@ -1,7 +1,7 @@
 import test from 'ava';
-import { parseActivity } from '../../../../wizard/access/restarts/activity.js';
-import { type Admission, type MemberObservation, settleEntry } from '../../../../wizard/access/restarts/settle.js';
-import type { OwedRestart, ProcessMark } from '../../../../wizard/dir/owed-restarts.js';
+import { parseActivity } from '../../../../wizard/access/restarts/activity.ts';
+import { type Admission, type MemberObservation, settleEntry } from '../../../../wizard/access/restarts/settle.ts';
+import type { OwedRestart, ProcessMark } from '../../../../wizard/dir/owed-restarts.ts';
 
 const first = { started: 1000.25, counters: { bytes: 500 } };
 const [same, next] = [

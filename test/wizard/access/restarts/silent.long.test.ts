@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { Connection } from '../../../lifecycle/access/connection.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
+import { Connection } from '../../../lifecycle/access/connection.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
 
 requires('etcd', 'etcdctl').test('a member that does not respond still owes its restart', async (t) => {
   const { cluster, run, runOk } = await prepared(t, { engine: 'etcd', count: 3, keyType: 'ecdsa-p256' });

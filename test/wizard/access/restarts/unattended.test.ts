@@ -1,6 +1,6 @@
 import test from 'ava';
-import type { ListedObservation } from '../../../../wizard/access/restarts/in-store.js';
-import { chooseRestart } from '../../../../wizard/access/unattended-restarts.js';
+import type { ListedObservation } from '../../../../wizard/access/restarts/in-store.ts';
+import { chooseRestart } from '../../../../wizard/access/unattended-restarts.ts';
 
 interface Row {
   readonly owing: readonly string[];

@@ -1,6 +1,6 @@
-import { addRole } from './operations/roles.js';
-import { operations } from './operations.js';
-import { World } from './world.js';
+import { addRole } from './operations/roles.ts';
+import { operations } from './operations.ts';
+import { World } from './world.ts';
 
 const steps = 30;
 const frequent = ['add-user', 'sign-in', 'request', 'request-role', 'grant', 'snapshot', 'restore', 'wait', 'enforce'];

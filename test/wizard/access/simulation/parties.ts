@@ -1,38 +1,38 @@
 // DIR and the portal without their files and connections. Every decision and merge is the product's own.
 
-import { orderDateSteps } from '../../../../wizard/access/date-steps.js';
-import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../../wizard/access/desired/desired.js';
-import { type AccessFacts, byName, planFacts, type SiteFacts } from '../../../../wizard/access/desired/facts.js';
-import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
-import { observedEvents } from '../../../../wizard/access/desired/observed.js';
+import { orderDateSteps } from '../../../../wizard/access/date-steps.ts';
+import { desiredAccess, existsAmong, usersWithPendingDecisions } from '../../../../wizard/access/desired/desired.ts';
+import { type AccessFacts, byName, planFacts, type SiteFacts } from '../../../../wizard/access/desired/facts.ts';
+import type { AccessFilter } from '../../../../wizard/access/desired/filter.ts';
+import { observedEvents } from '../../../../wizard/access/desired/observed.ts';
 import {
   type AccessCopy,
   continuedAccess,
   correctedAccess,
   type RestoreFacts,
-} from '../../../../wizard/access/desired/restored.js';
-import { groupRoleEvents, newestAccount } from '../../../../wizard/access/desired/sign-in.js';
-import { resolveUser } from '../../../../wizard/access/desired/user.js';
-import { mergeDeclared } from '../../../../wizard/access/ever-declared.js';
+} from '../../../../wizard/access/desired/restored.ts';
+import { groupRoleEvents, newestAccount } from '../../../../wizard/access/desired/sign-in.ts';
+import { resolveUser } from '../../../../wizard/access/desired/user.ts';
+import { mergeDeclared } from '../../../../wizard/access/ever-declared.ts';
 import {
   type AccessHistory,
   mergeHistories,
   type NewAccessEvent,
   stampEvents,
-} from '../../../../wizard/access/history/events.js';
-import { summarizeHistory } from '../../../../wizard/access/history/log.js';
-import { accountKey, isFromAccessRequest, type PortalUser } from '../../../../wizard/access/records/people.js';
+} from '../../../../wizard/access/history/events.ts';
+import { summarizeHistory } from '../../../../wizard/access/history/log.ts';
+import { accountKey, isFromAccessRequest, type PortalUser } from '../../../../wizard/access/records/people.ts';
 import {
   mergeRevocations,
   noRevocations,
   removalTime,
   timeAfterRemovals,
-} from '../../../../wizard/access/records/revocations.js';
-import type { RemovedUser } from '../../../../wizard/access/records/roster.js';
-import { type AccessStep, flattenPhases, orderSteps } from '../../../../wizard/access/steps.js';
-import { recordedUsers } from '../../../../wizard/access/sync.js';
-import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
-import type { FakeStore } from './store.js';
+} from '../../../../wizard/access/records/revocations.ts';
+import type { RemovedUser } from '../../../../wizard/access/records/roster.ts';
+import { type AccessStep, flattenPhases, orderSteps } from '../../../../wizard/access/steps.ts';
+import { recordedUsers } from '../../../../wizard/access/sync.ts';
+import { type DeclaredAccess, toUsersAndRoles, type UsersAndRoles } from '../../../../wizard/access/users-and-roles.ts';
+import type { FakeStore } from './store.ts';
 
 export interface Surroundings {
   readonly store: FakeStore;

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { runHistory } from './history.js';
-import { operations } from './operations.js';
+import { runHistory } from './history.ts';
+import { operations } from './operations.ts';
 
 /** Without these, the simulation would pass without having tried them. */
 const rareEvents = [

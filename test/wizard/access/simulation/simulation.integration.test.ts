@@ -1,6 +1,6 @@
 import test from 'ava';
-import { runHistory } from './history.js';
-import { simulation } from './seeds.js';
+import { runHistory } from './history.ts';
+import { simulation } from './seeds.ts';
 
 test(simulation, 1, 1000);
 

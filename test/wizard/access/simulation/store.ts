@@ -1,11 +1,11 @@
 import assert from 'node:assert';
 import { type EndDate, endDateRole, parseEndDateRole } from '#cluster';
-import type { AccessHistory } from '../../../../wizard/access/history/events.js';
-import type { PortalUser } from '../../../../wizard/access/records/people.js';
-import { noRevocations, type Revocations } from '../../../../wizard/access/records/revocations.js';
-import type { AccessStep } from '../../../../wizard/access/steps.js';
-import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.js';
-import type { Permission } from '../../../../wizard/members/client/permissions.js';
+import type { AccessHistory } from '../../../../wizard/access/history/events.ts';
+import type { PortalUser } from '../../../../wizard/access/records/people.ts';
+import { noRevocations, type Revocations } from '../../../../wizard/access/records/revocations.ts';
+import type { AccessStep } from '../../../../wizard/access/steps.ts';
+import type { UsersAndRoles } from '../../../../wizard/access/users-and-roles.ts';
+import type { Permission } from '../../../../wizard/members/client/permissions.ts';
 
 /**
  * A cluster's users and roles, and Quorate's keys in it. Values are replaced and never changed, so a snapshot is a

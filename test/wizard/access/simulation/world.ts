@@ -1,14 +1,14 @@
 // One simulated cluster, and the checks of the invariants in docs/reference/guarantees.md against the model.
 
 import assert from 'node:assert';
-import type { AccessFilter } from '../../../../wizard/access/desired/filter.js';
-import { reportAccess } from '../../../../wizard/access/desired/report.js';
-import type { AccessStep } from '../../../../wizard/access/steps.js';
-import type { DeclaredAccess } from '../../../../wizard/access/users-and-roles.js';
-import { Random } from '../../members/rollout/random.js';
-import { Model } from './model.js';
-import { FakeDir, FakePortal, type Party, type Surroundings } from './parties.js';
-import { FakeStore } from './store.js';
+import type { AccessFilter } from '../../../../wizard/access/desired/filter.ts';
+import { reportAccess } from '../../../../wizard/access/desired/report.ts';
+import type { AccessStep } from '../../../../wizard/access/steps.ts';
+import type { DeclaredAccess } from '../../../../wizard/access/users-and-roles.ts';
+import { Random } from '../../members/rollout/random.ts';
+import { Model } from './model.ts';
+import { FakeDir, FakePortal, type Party, type Surroundings } from './parties.ts';
+import { FakeStore } from './store.ts';
 
 class Killed extends Error {}
 

@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
 import pLimit from 'p-limit';
-import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.js';
-import { installedEtcdVersion } from '../../../../wizard/members/engine/etcd.js';
-import { authority, workshop } from '../../../pki/workshop.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
-import { writeFiles } from './examine.js';
-import { generate } from './generate.js';
-import type { Observed } from './probe.js';
+import { examineConfigFiles } from '../../../../wizard/doctor/settings/findings.ts';
+import { installedEtcdVersion } from '../../../../wizard/members/engine/etcd.ts';
+import { authority, workshop } from '../../../pki/workshop.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { writeFiles } from './examine.ts';
+import { generate } from './generate.ts';
+import type { Observed } from './probe.ts';
 
-const probe = fileURLToPath(new URL('probe.js', import.meta.url));
+const probe = fileURLToPath(new URL('probe.ts', import.meta.url));
 
 export const withEtcd = requires('etcd', 'openssl', 'unshare', 'ip');
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { examine } from './examine.js';
+import { examine } from './examine.ts';
 
 const list = (first: string, second: string): string =>
   `--initial-cluster=e1=${first}://10.0.0.1:2380,e2=${second}://10.0.0.2:2380`;

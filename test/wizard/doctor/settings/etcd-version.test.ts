@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
-import { examine } from './examine.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { examine } from './examine.ts';
 
 for (const [version, missing] of [
   ['3.4', ['--socket-reuse-port']],

@@ -5,8 +5,8 @@ import {
   type ConfigFilesReport,
   type ExamineFilesOptions,
   examineConfigFiles,
-} from '../../../../wizard/doctor/settings/findings.js';
-import { temporaryFolder } from '../../../support/folders.js';
+} from '../../../../wizard/doctor/settings/findings.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 export type Files = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of systemd, Compose and the shell
 import { basename } from 'node:path';
 import test from 'ava';
-import { examine, type Files, problemsOf } from './examine.js';
+import { examine, type Files, problemsOf } from './examine.ts';
 
 const [listen, advertise] = ['http://0.0.0.0:2379', 'http://10.0.0.1:2379'];
 const flags = `--listen-client-urls ${listen} --advertise-client-urls ${advertise}`;

@@ -3,8 +3,8 @@
 import { basename, dirname } from 'node:path';
 import { stringify } from 'yaml';
 import { quoteShellIfNeeded } from '#templates';
-import { fc } from '../../../support/fast-check.js';
-import type { Files } from './examine.js';
+import { fc } from '../../../support/fast-check.ts';
+import type { Files } from './examine.ts';
 
 type Values = Readonly<Record<string, string>>;
 

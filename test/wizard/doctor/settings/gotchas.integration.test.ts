@@ -2,12 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { explainFinding } from '../../../../wizard/doctor/finding.js';
-import type { EtcdVersion } from '../../../../wizard/members/engine/etcd-flags.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { requires } from '../../../support/required-tools.js';
-import { examine } from './examine.js';
+import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
+import { explainFinding } from '../../../../wizard/doctor/finding.ts';
+import type { EtcdVersion } from '../../../../wizard/members/engine/etcd-flags.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { examine } from './examine.ts';
 
 // What people do wrong with etcd and its certificates, each made with openssl and a line of settings, and found on a
 // machine that has nothing of ours. What is only seen on members that run is in live.test.ts, strangers.test.ts and

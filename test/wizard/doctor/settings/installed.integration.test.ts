@@ -4,13 +4,13 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { startEtcd } from '../../../support/etcd.js';
-import { etcdctlFor, etcdutl } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { execute } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
-import { requires, unavailable } from '../../../support/required-tools.js';
-import { writeFiles } from './examine.js';
+import { startEtcd } from '../../../support/etcd.ts';
+import { etcdctlFor, etcdutl } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { execute } from '../../../support/programs.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires, unavailable } from '../../../support/required-tools.ts';
+import { writeFiles } from './examine.ts';
 
 const asRoot =
   process.geteuid?.() === 0 ? requires('unshare', 'ip', 'getent') : unavailable('changing owners needs root');

@@ -2,8 +2,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { requires, unavailable } from '../../../support/required-tools.js';
-import { examine, problemsOf, writeFiles } from './examine.js';
+import { requires, unavailable } from '../../../support/required-tools.ts';
+import { examine, problemsOf, writeFiles } from './examine.ts';
 
 const asRoot = process.geteuid?.() === 0 ? requires('setpriv', 'getent') : unavailable('changing owners needs root');
 

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava';
-import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { examine, problemsOf } from './examine.js';
+import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
+import { examine, problemsOf } from './examine.ts';
 
 const listens = '--listen-client-urls=https://0.0.0.0:2379';
 const tls =

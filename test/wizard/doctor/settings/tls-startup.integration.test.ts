@@ -1,13 +1,13 @@
 // TLS settings that are well formed, but with which etcd exits.
 
 import { fileURLToPath } from 'node:url';
-import { temporaryFolder } from '../../../support/folders.js';
-import { execute } from '../../../support/programs.js';
-import { withEtcd } from './agreement.js';
-import { examine } from './examine.js';
-import type { Observed } from './probe.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { execute } from '../../../support/programs.ts';
+import { withEtcd } from './agreement.ts';
+import { examine } from './examine.ts';
+import type { Observed } from './probe.ts';
 
-const probe = fileURLToPath(new URL('probe.js', import.meta.url));
+const probe = fileURLToPath(new URL('probe.ts', import.meta.url));
 
 for (const [scheme, curve, cipher, starts] of [
   ['https', 'P-256', 'AES_128_GCM_SHA256', true],

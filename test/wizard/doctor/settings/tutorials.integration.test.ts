@@ -1,9 +1,9 @@
 import test from 'ava';
-import { findingJson } from '../../../../wizard/doctor/finding.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { examine } from './examine.js';
-import { compareWithPrograms } from './tutorials.js';
+import { findingJson } from '../../../../wizard/doctor/finding.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { examine } from './examine.ts';
+import { compareWithPrograms } from './tutorials.ts';
 
 for (const variation of [
   { title: 'a certificate that outlives its CA by a second', change: ['echo subject', 'sleep 1; echo subject'] },

@@ -1,7 +1,7 @@
-import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { requires } from '../../../support/required-tools.js';
-import type { Variation } from './tutorials.js';
-import { compareWithPrograms } from './tutorials.js';
+import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
+import { requires } from '../../../support/required-tools.ts';
+import type { Variation } from './tutorials.ts';
+import { compareWithPrograms } from './tutorials.ts';
 
 const changed = (title: string, from: string | RegExp, to: string, cause: DoctorCode): Variation => ({
   title,

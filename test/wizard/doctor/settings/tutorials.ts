@@ -5,12 +5,12 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { showsNoAccess } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePorts } from '../../../support/ports.js';
-import { runHere } from '../../../support/quorate.js';
-import { shell } from '../../../support/shell.js';
+import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
+import { showsNoAccess } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { shell } from '../../../support/shell.ts';
 
 const newKey = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
 const cfsslRequest = (name: string): string => `echo '{"CN":"${name}","key":{"algo":"ecdsa","size":256}}'`;

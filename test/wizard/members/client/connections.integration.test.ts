@@ -1,10 +1,10 @@
 import tls from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { withRootClient } from '../../../../wizard/members/client/client.js';
-import { withTransport } from '../../../../wizard/members/client/transport.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
+import { withRootClient } from '../../../../wizard/members/client/client.ts';
+import { withTransport } from '../../../../wizard/members/client/transport.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 /** Counts the TLS connections that this process opens, by the name in their client certificate. */
 async function countConnections(work: () => Promise<unknown>): Promise<Record<string, number>> {

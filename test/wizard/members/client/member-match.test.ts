@@ -1,8 +1,8 @@
 import test from 'ava';
 import type { MemberInfo } from '#cluster';
-import { listEntryOf, matchMembers, occupantOf } from '../../../../wizard/members/client/member-match.js';
-import { findUnreachedEntries } from '../../../../wizard/members/client/unplanned-members.js';
-import type { Member } from '../../../../wizard/plan/plan.js';
+import { listEntryOf, matchMembers, occupantOf } from '../../../../wizard/members/client/member-match.ts';
+import { findUnreachedEntries } from '../../../../wizard/members/client/unplanned-members.ts';
+import type { Member } from '../../../../wizard/plan/plan.ts';
 
 // A member or an entry is written NAME@HOST. An entry that never started has no name, and may have several hosts.
 

@@ -2,16 +2,16 @@
 
 import { cpSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../../../wizard/plan/plan.js';
-import { testEngine } from '../../../support/engines.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { connectionFlags, kitIn } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { copyKit, exits } from '../../../support/kit-copies.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { type Ended, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { createWrongKits, type KitFiles } from './wrong-credentials.js';
+import type { EngineName } from '../../../../wizard/plan/plan.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { connectionFlags, kitIn } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { copyKit, exits } from '../../../support/kit-copies.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { type Ended, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { createWrongKits, type KitFiles } from './wrong-credentials.ts';
 
 const { serial: test } = requires('etcd', 'openssl');
 

@@ -2,11 +2,11 @@
 
 import { Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import test from 'ava';
-import { parseEndpoint } from '../../../../cluster/client/endpoint.js';
-import { fromGrpcError, hasServerResponded, type RemoteEnd } from '../../../../cluster/client/failure.js';
-import { statusFailureFinding } from '../../../../wizard/doctor/members.js';
-import { toMemberReport } from '../../../../wizard/operations/health/member-reports.js';
-import { etcdErrors } from './etcd-errors.js';
+import { parseEndpoint } from '../../../../cluster/client/endpoint.ts';
+import { fromGrpcError, hasServerResponded, type RemoteEnd } from '../../../../cluster/client/failure.ts';
+import { statusFailureFinding } from '../../../../wizard/doctor/members.ts';
+import { toMemberReport } from '../../../../wizard/operations/health/member-reports.ts';
+import { etcdErrors } from './etcd-errors.ts';
 
 interface Failure extends RemoteEnd {
   readonly code: status;

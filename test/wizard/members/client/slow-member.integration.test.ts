@@ -1,8 +1,8 @@
 import test from 'ava';
-import { chooseSnapshotSource } from '../../../../wizard/members/client/snapshot-save.js';
-import { respondingMembers } from '../../../../wizard/members/client/survey.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
+import { chooseSnapshotSource } from '../../../../wizard/members/client/snapshot-save.ts';
+import { respondingMembers } from '../../../../wizard/members/client/survey.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
 
 test('a backup waits for a member that the survey counts as down', async (t) => {
   const { cluster, runOk } = await prepared(t, {});

@@ -4,8 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { copyKit, exits } from '../../../support/kit-copies.js';
-import type { TestCluster } from '../../../support/local-cluster.js';
+import { copyKit, exits } from '../../../support/kit-copies.ts';
+import type { TestCluster } from '../../../support/local-cluster.ts';
 
 export interface KitFiles {
   readonly ca: string;

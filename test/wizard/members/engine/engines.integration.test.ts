@@ -4,20 +4,20 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { basename, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { readMemberConfig } from '../../../../cluster/config/index.js';
-import { readInitialAccess } from '../../../../cluster/member/initial-access.js';
-import { applyArtifacts } from '../../../../wizard/artifacts/apply.js';
-import { desiredArtifacts } from '../../../../wizard/artifacts/desired.js';
-import type { Plan } from '../../../../wizard/plan/plan.js';
-import { engineNames } from '../../../../wizard/plan/values.js';
-import { etcdctlFor, runEtcdctl } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { samplePlan } from '../../../support/plans.js';
-import { freePort } from '../../../support/ports.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { verified } from '../../../templates/systemd.js';
+import { readMemberConfig } from '../../../../cluster/config/index.ts';
+import { readInitialAccess } from '../../../../cluster/member/initial-access.ts';
+import { applyArtifacts } from '../../../../wizard/artifacts/apply.ts';
+import { desiredArtifacts } from '../../../../wizard/artifacts/desired.ts';
+import type { Plan } from '../../../../wizard/plan/plan.ts';
+import { engineNames } from '../../../../wizard/plan/values.ts';
+import { etcdctlFor, runEtcdctl } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { samplePlan } from '../../../support/plans.ts';
+import { freePort } from '../../../support/ports.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { verified } from '../../../templates/systemd.ts';
 
 // What apply writes is read by those it is for.
 

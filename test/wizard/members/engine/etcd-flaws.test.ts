@@ -1,11 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { flawFindings } from '../../../../wizard/doctor/flaws.js';
-import { etcdFlaws, etcdFlawsDate, versionWarnings } from '../../../../wizard/members/engine/etcd-flaws.js';
-import { defaultEtcdVersion, latestEtcdReleases } from '../../../../wizard/members/engine/etcd-versions.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
+import { flawFindings } from '../../../../wizard/doctor/flaws.ts';
+import { etcdFlaws, etcdFlawsDate, versionWarnings } from '../../../../wizard/members/engine/etcd-flaws.ts';
+import { defaultEtcdVersion, latestEtcdReleases } from '../../../../wizard/members/engine/etcd-versions.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 for (const [version, expected] of [
   ['3.4.45', /no security fixes.*; upgrade to 3\.5\.37 /],

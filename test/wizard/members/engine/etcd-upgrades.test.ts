@@ -1,16 +1,16 @@
 import test from 'ava';
-import { versionWarnings } from '../../../../wizard/members/engine/etcd-flaws.js';
+import { versionWarnings } from '../../../../wizard/members/engine/etcd-flaws.ts';
 import {
   checkUpgrade,
   findRejectedSettings,
   manualPreparations,
   panicsAt,
-} from '../../../../wizard/members/engine/etcd-upgrades.js';
-import { withPreparations } from '../../../../wizard/members/rollout/preparation.js';
-import type { ChangeScope, MinorChange, RolloutStep } from '../../../../wizard/members/runtime/driver.js';
-import { finalError } from '../../../../wizard/members/runtime/log-patterns.js';
-import { listManualPreparations } from '../../../../wizard/operations/apply/member-phase/running-version.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
+} from '../../../../wizard/members/engine/etcd-upgrades.ts';
+import { withPreparations } from '../../../../wizard/members/rollout/preparation.ts';
+import type { ChangeScope, MinorChange, RolloutStep } from '../../../../wizard/members/runtime/driver.ts';
+import { finalError } from '../../../../wizard/members/runtime/log-patterns.ts';
+import { listManualPreparations } from '../../../../wizard/operations/apply/member-phase/running-version.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 /** A log entry of the v2 API, and the versions that panic at it. */
 const entries = [

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { compareVersions, type MemberVersionFacts } from '../../../../wizard/members/engine/version-comparison.js';
+import { compareVersions, type MemberVersionFacts } from '../../../../wizard/members/engine/version-comparison.ts';
 
 const releases: Readonly<Record<string, string>> = { 5: '3.5.33', 6: '3.6.14', 7: '3.7.1', o: '3.5.30', p: '3.6.17' };
 

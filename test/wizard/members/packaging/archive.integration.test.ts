@@ -4,12 +4,12 @@ import { chmodSync, readdirSync, readFileSync, renameSync, symlinkSync } from 'n
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { releaseInstallPath, writeReleaseFile } from '../../../../wizard/members/packaging/archive.js';
-import { placeAtInstallPath, relocatableHeader } from '../../../../wizard/members/packaging/contents.js';
-import { checkSelfContained, ownPlatform } from '../../../../wizard/members/packaging/own-platform.js';
-import { version } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { quorate } from '../../../support/quorate.js';
+import { releaseInstallPath, writeReleaseFile } from '../../../../wizard/members/packaging/archive.ts';
+import { placeAtInstallPath, relocatableHeader } from '../../../../wizard/members/packaging/contents.ts';
+import { checkSelfContained, ownPlatform } from '../../../../wizard/members/packaging/own-platform.ts';
+import { version } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { quorate } from '../../../support/quorate.ts';
 
 test("the release archive runs without this machine's Node.js and packages", async (t) => {
   const folder = temporaryFolder(t);

@@ -1,15 +1,15 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, resolve } from 'node:path';
-import { releaseInstallPath } from '../../../../wizard/members/packaging/archive.js';
-import { version } from '../../../../wizard/version.js';
-import { etcdctlWith } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { executeOnline } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
-import { requires, unavailable } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
+import { releaseInstallPath } from '../../../../wizard/members/packaging/archive.ts';
+import { version } from '../../../../wizard/version.ts';
+import { etcdctlWith } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { executeOnline } from '../../../support/programs.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires, unavailable } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
 
 // Downloads npm packages. Needs Debian's libstdc++6-arm64-cross and libatomic1-arm64-cross.
 

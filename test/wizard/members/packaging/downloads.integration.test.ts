@@ -7,19 +7,19 @@ import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import test from 'ava';
-import { installEtcdTools } from '../../../../wizard/members/engine/etcd-tools.js';
-import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.js';
-import { downloadNode, UnavailableError } from '../../../../wizard/members/packaging/downloads.js';
-import { downloadBytes } from '../../../../wizard/members/packaging/http.js';
-import { CompanyPki } from '../../../support/company-pki.js';
-import { acceptEtcd, engineFields } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { withMounts } from '../../../support/mounts.js';
-import { freePorts } from '../../../support/ports.js';
-import { execute } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { writeEtcdMirror } from './etcd-mirror.js';
+import { installEtcdTools } from '../../../../wizard/members/engine/etcd-tools.ts';
+import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.ts';
+import { downloadNode, UnavailableError } from '../../../../wizard/members/packaging/downloads.ts';
+import { downloadBytes } from '../../../../wizard/members/packaging/http.ts';
+import { CompanyPki } from '../../../support/company-pki.ts';
+import { acceptEtcd, engineFields } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { withMounts } from '../../../support/mounts.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { execute } from '../../../support/programs.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { writeEtcdMirror } from './etcd-mirror.ts';
 
 test.serial('a downloaded Node.js is verified, and then kept for runs without a network', async (t) => {
   let content = 'changed on its way';
@@ -129,7 +129,7 @@ requires('etcd').test(
   'an etcd binary is accepted although the temporary folder is noexec',
   async (t) => {
     const folder = temporaryFolder(t);
-    const module = new URL('../../../../wizard/members/packaging/etcd.js', import.meta.url);
+    const module = new URL('../../../../wizard/members/packaging/etcd.ts', import.meta.url);
     const script = `import('${module}').then(({ readEtcd }) => readEtcd(process.argv[1], {})).then(({ version }) => version, ({ message }) => message).then(console.log)`;
     const shell =
       'mount -t tmpfs -o noexec none "$TMPDIR"; cp "$(command -v etcd)" "$TMPDIR"; for file in "$(command -v etcd)" "$TMPDIR/etcd"; do "$@" "$file"; done';

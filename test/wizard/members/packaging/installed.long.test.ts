@@ -2,13 +2,13 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { version } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePorts } from '../../../support/ports.js';
-import { execute as run } from '../../../support/programs.js';
-import { quorate } from '../../../support/quorate.js';
-import { asRoot } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
+import { version } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { execute as run } from '../../../support/programs.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { asRoot } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
 
 // What `quorate program` writes, in the hands of the programs that install it.
 

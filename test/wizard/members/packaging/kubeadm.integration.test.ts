@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import test from 'ava';
 import { parse } from 'yaml';
-import { etcdctlFor } from '../../../support/etcdctl.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { etcdctlFor } from '../../../support/etcdctl.ts';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('etcdctl').test(
   'quorate kubeadm makes the API server a user of a running cluster, and gathers its files and nothing else',

@@ -4,13 +4,13 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { includedImage, includedRelease } from '../../../../wizard/members/packaging/included.js';
-import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.js';
-import { choosePlatform } from '../../../../wizard/members/packaging/platform.js';
-import type { InstalledRelease, ReleaseRequest } from '../../../../wizard/members/packaging/release.js';
-import { version } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { writeNodeMirror } from './node-mirror.js';
+import { includedImage, includedRelease } from '../../../../wizard/members/packaging/included.ts';
+import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.ts';
+import { choosePlatform } from '../../../../wizard/members/packaging/platform.ts';
+import type { InstalledRelease, ReleaseRequest } from '../../../../wizard/members/packaging/release.ts';
+import { version } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { writeNodeMirror } from './node-mirror.ts';
 
 /** Newer than any Node.js 26 that runs this test. */
 const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '26.999.0' };

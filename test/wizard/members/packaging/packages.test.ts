@@ -5,8 +5,8 @@ import {
   externalPackageNames,
   readManifest,
   resolveDependencies,
-} from '../../../../wizard/members/packaging/packages.js';
-import { temporaryFolder } from '../../../support/folders.js';
+} from '../../../../wizard/members/packaging/packages.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const manifests: Readonly<Record<string, { dependencies?: string[]; optionalDependencies?: string[] }>> = {
   app: { dependencies: ['db'], optionalDependencies: ['token'] },

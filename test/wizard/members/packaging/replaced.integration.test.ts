@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { cpSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
-import { mainScriptPath } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { until } from '../../../support/wait.js';
+import { mainScriptPath } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { until } from '../../../support/wait.ts';
 
 test('a member runs on after its program was removed: metrics, JSON and passwords work', async (t) => {
   const folder = temporaryFolder(t);

@@ -1,6 +1,6 @@
 import test from 'ava';
-import type { ReleaseRequest } from '../../../../wizard/members/packaging/release.js';
-import { chooseReuse, type Reuse, type ReuseFacts } from '../../../../wizard/members/packaging/reuse.js';
+import type { ReleaseRequest } from '../../../../wizard/members/packaging/release.ts';
+import { chooseReuse, type Reuse, type ReuseFacts } from '../../../../wizard/members/packaging/reuse.ts';
 
 const own = { version: '1.10.0', codeId: 'own' };
 const current: ReuseFacts = { ...own, nodeVersion: '26.1.0', staysIfNewer: false };

@@ -3,8 +3,8 @@ import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { packCompressedTar, type TarEntry } from '../../../../wizard/members/packaging/tar.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { packCompressedTar, type TarEntry } from '../../../../wizard/members/packaging/tar.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const long = Array.from({ length: 9 }, (_, index) => `folder-${index}-of-a-long-path`).join('/');
 

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { writeReleaseFile } from '../../../../wizard/members/packaging/archive.js';
-import type { Platform } from '../../../../wizard/members/packaging/contents.js';
-import { ownPlatform } from '../../../../wizard/members/packaging/own-platform.js';
-import { requireWorkingRelease } from '../../../../wizard/members/packaging/trial.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { writeReleaseFile } from '../../../../wizard/members/packaging/archive.ts';
+import type { Platform } from '../../../../wizard/members/packaging/contents.ts';
+import { ownPlatform } from '../../../../wizard/members/packaging/own-platform.ts';
+import { requireWorkingRelease } from '../../../../wizard/members/packaging/trial.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 function without(lost: RegExp): Platform {
   const platform = ownPlatform();

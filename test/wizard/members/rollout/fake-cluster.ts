@@ -1,9 +1,9 @@
 // A fake runtime for the planner: members are plain values, and steps change them as hosts would.
 
 import assert from 'node:assert';
-import type { ReleaseName } from '../../../../wizard/members/packaging/release.js';
-import type { DesiredState, ObservedState } from '../../../../wizard/members/rollout/model.js';
-import type { ChangeScope, FileChange, HostState, RolloutStep } from '../../../../wizard/members/runtime/driver.js';
+import type { ReleaseName } from '../../../../wizard/members/packaging/release.ts';
+import type { DesiredState, ObservedState } from '../../../../wizard/members/rollout/model.ts';
+import type { ChangeScope, FileChange, HostState, RolloutStep } from '../../../../wizard/members/runtime/driver.ts';
 
 export const oldRelease: ReleaseName = { id: 'old', version: '1.0.0' };
 export const newRelease: ReleaseName = { id: 'new', version: '2.0.0' };

@@ -1,10 +1,10 @@
 import test from 'ava';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { RolloutExecutor } from '../../../../wizard/members/rollout/executor.js';
-import { observeCluster } from '../../../../wizard/members/rollout/observe.js';
-import { LocalDriver } from '../../../../wizard/members/runtime/local/driver.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { testWorkspace } from '../../../support/workspace.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
+import { RolloutExecutor } from '../../../../wizard/members/rollout/executor.ts';
+import { observeCluster } from '../../../../wizard/members/rollout/observe.ts';
+import { LocalDriver } from '../../../../wizard/members/runtime/local/driver.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
 
 test('a restart is refused if the leader has failed since it was planned, and the error names the leader', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });

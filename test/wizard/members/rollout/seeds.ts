@@ -1,5 +1,5 @@
 import test from 'ava';
-import { simulate } from './simulation.js';
+import { simulate } from './simulation.ts';
 
 /** Without these, the simulation would pass without having tried them. */
 const rareSteps = [

@@ -1,4 +1,4 @@
 import test from 'ava';
-import { simulation } from './seeds.js';
+import { simulation } from './seeds.ts';
 
 test(simulation, 1, 3000);

@@ -2,16 +2,16 @@
 // any step.
 
 import assert from 'node:assert';
-import type { Rollout } from '../../../../wizard/members/rollout/model.js';
-import { planRollout } from '../../../../wizard/members/rollout/planner.js';
+import type { Rollout } from '../../../../wizard/members/rollout/model.ts';
+import { planRollout } from '../../../../wizard/members/rollout/planner.ts';
 import {
   type ChangeScope,
   changeScopes,
   type FileChange,
   type RolloutStep,
-} from '../../../../wizard/members/runtime/driver.js';
-import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.js';
-import { Random } from './random.js';
+} from '../../../../wizard/members/runtime/driver.ts';
+import { FakeCluster, type FakeMember, newRelease, oldRelease } from './fake-cluster.ts';
+import { Random } from './random.ts';
 
 /** What commands ask for: renewal and revocation, apply, membership changes, and a deployment. */
 const commandScopes: readonly (readonly ChangeScope[])[] = [

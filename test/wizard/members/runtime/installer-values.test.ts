@@ -2,11 +2,11 @@
 
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { writeInstaller } from '../../../../wizard/members/runtime/hosts/installer.js';
-import { readLineage } from '../../../../wizard/members/runtime/hosts/lineage.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { createPlan, writeDir } from '../../decisions/fixtures.js';
+import { writeInstaller } from '../../../../wizard/members/runtime/hosts/installer.ts';
+import { readLineage } from '../../../../wizard/members/runtime/hosts/lineage.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { createPlan, writeDir } from '../../decisions/fixtures.ts';
 
 const cluster = { name: 'demo', run: 'systemd', filesOnly: true };
 const members = [

@@ -3,11 +3,11 @@
 import assert from 'node:assert';
 import test from 'ava';
 import { flagNames, flagToEnvName } from '#cluster/settings';
-import { memberSettings } from '../../../../wizard/members/runtime/member-settings.js';
-import type { Plan } from '../../../../wizard/plan/plan.js';
-import { findRefusedSettings } from '../../../../wizard/plan/settings-checks.js';
-import { engineNames } from '../../../../wizard/plan/values.js';
-import { createPlan } from '../../decisions/fixtures.js';
+import { memberSettings } from '../../../../wizard/members/runtime/member-settings.ts';
+import type { Plan } from '../../../../wizard/plan/plan.ts';
+import { findRefusedSettings } from '../../../../wizard/plan/settings-checks.ts';
+import { engineNames } from '../../../../wizard/plan/values.ts';
+import { createPlan } from '../../decisions/fixtures.ts';
 
 const placement = { certificates: '/etc/a', revocations: '/etc/b', data: '/var/lib/c', hasOwnHost: true };
 

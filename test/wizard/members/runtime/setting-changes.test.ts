@@ -1,8 +1,8 @@
 import test from 'ava';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { compareSettings } from '../../../../wizard/members/runtime/setting-changes.js';
-import { formatPlannedSetting, formatPresentValue } from '../../../../wizard/members/runtime/setting-texts.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { compareSettings } from '../../../../wizard/members/runtime/setting-changes.ts';
+import { formatPlannedSetting, formatPresentValue } from '../../../../wizard/members/runtime/setting-texts.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 const listChanges = (path: string, present: string, planned: string): string[] =>
   compareSettings(path, present, planned).map((each) => `${formatPlannedSetting(each)}, ${formatPresentValue(each)}`);

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { withOutput } from '../../../../wizard/members/runtime/ssh/failures.js';
+import { withOutput } from '../../../../wizard/members/runtime/ssh/failures.ts';
 
 test("OpenSSH's post-quantum notice is not shown as the reason of a failed login", (t) => {
   const output = `** WARNING: connection is not using a post-quantum key exchange algorithm.

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { processIdentity } from '../../../../wizard/dir/process-identity.js';
-import { localDataFolder } from '../../../../wizard/members/runtime/local/launch.js';
-import { stalledFault } from '../../../../wizard/members/runtime/local/member-faults.js';
-import { defaultPlan, type Member } from '../../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { processIdentity } from '../../../../wizard/dir/process-identity.ts';
+import { localDataFolder } from '../../../../wizard/members/runtime/local/launch.ts';
+import { stalledFault } from '../../../../wizard/members/runtime/local/member-faults.ts';
+import { defaultPlan, type Member } from '../../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const member: Member = { name: 'm1', host: '127.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 

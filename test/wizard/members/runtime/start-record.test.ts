@@ -1,9 +1,9 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { recordStart, unloadedChangeScopes } from '../../../../wizard/members/runtime/local/start-record.js';
-import { defaultPlan, type Member } from '../../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { recordStart, unloadedChangeScopes } from '../../../../wizard/members/runtime/local/start-record.ts';
+import { defaultPlan, type Member } from '../../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const member: Member = { name: 'm1', host: '127.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 

@@ -1,12 +1,12 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { startHandMade } from '../../../lifecycle/adopted/hand-made.js';
-import type { Setup } from '../../../lifecycle/adopted/setup.js';
-import { isAllowed } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { startHandMade } from '../../../lifecycle/adopted/hand-made.ts';
+import type { Setup } from '../../../lifecycle/adopted/setup.ts';
+import { isAllowed } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 export const { serial: test } = requires('etcd', 'etcdctl', 'openssl', 'curl');
 

@@ -1,11 +1,11 @@
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
-import type { Plan } from '../../../../wizard/plan/plan.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
-import { createPlan, readPlan, writeDir, writePlan } from '../../decisions/fixtures.js';
-import { adopted, handMade, test } from './adopted.js';
+import type { Plan } from '../../../../wizard/plan/plan.ts';
+import { quorate, runHere } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { createPlan, readPlan, writeDir, writePlan } from '../../decisions/fixtures.ts';
+import { adopted, handMade, test } from './adopted.ts';
 
 test('an etcd with passwords and server TLS only is managed with the password of its adoption', async (t) => {
   const { cluster, home, dir, said, run, handOut } = await adopted(t, { certificates: 'ignored', auth: 'password' });

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
-import { fallbackLogin } from '../../../../wizard/dir/admin-login.js';
-import { openCluster } from '../../../../wizard/index.js';
-import { shell } from '../../../support/shell.js';
-import { adopted, test } from './adopted.js';
+import { fallbackLogin } from '../../../../wizard/dir/admin-login.ts';
+import { openCluster } from '../../../../wizard/index.ts';
+import { shell } from '../../../support/shell.ts';
+import { adopted, test } from './adopted.ts';
 
 for (const [certificates, reason] of [
   ['trusted', /root could not sign in: etcd ignores the names in certificates at n0/],

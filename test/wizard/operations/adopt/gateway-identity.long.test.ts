@@ -4,11 +4,11 @@ import { existsSync, symlinkSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import which from 'which';
-import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { adopted } from './adopted.js';
+import { etcdctlFor, kitIn } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { adopted } from './adopted.ts';
 
 const { serial: test } = requires('etcd-3.5', 'etcdctl', 'openssl');
 

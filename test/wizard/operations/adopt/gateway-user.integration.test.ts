@@ -1,9 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withUsers } from '../../../../wizard/plan/edit-text.js';
-import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
-import { execute } from '../../../support/programs.js';
-import { adopted, test } from './adopted.js';
+import { withUsers } from '../../../../wizard/plan/edit-text.ts';
+import { etcdctlFor, kitIn } from '../../../support/etcdctl.ts';
+import { execute } from '../../../support/programs.ts';
+import { adopted, test } from './adopted.ts';
 
 /** Posts a request as Python's clients do: without an Accept header. */
 async function postAsPg(kit: string, url: string, body: object): Promise<object> {

@@ -4,11 +4,11 @@ import { spawn } from 'node:child_process';
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { credentialFlags } from '../../../lifecycle/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { until } from '../../../support/wait.js';
-import { startTimeErrorMs } from '../credentials/table.js';
-import { adopted, test } from './adopted.js';
+import { credentialFlags } from '../../../lifecycle/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { until } from '../../../support/wait.ts';
+import { startTimeErrorMs } from '../credentials/table.ts';
+import { adopted, test } from './adopted.ts';
 
 const key = '/app/watched';
 

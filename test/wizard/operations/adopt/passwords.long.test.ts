@@ -1,11 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { pendingLogin } from '../../../../wizard/dir/admin-login.js';
-import { type HandMadeCluster, rootPassword, thisMachine } from '../../../lifecycle/adopted/hand-made.js';
-import { credentialFlags, etcdctlWithRetries } from '../../../lifecycle/etcdctl.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { shell } from '../../../support/shell.js';
-import { adopted, test } from './adopted.js';
+import { pendingLogin } from '../../../../wizard/dir/admin-login.ts';
+import { type HandMadeCluster, rootPassword, thisMachine } from '../../../lifecycle/adopted/hand-made.ts';
+import { credentialFlags, etcdctlWithRetries } from '../../../lifecycle/etcdctl.ts';
+import { quorate, runHere } from '../../../support/quorate.ts';
+import { shell } from '../../../support/shell.ts';
+import { adopted, test } from './adopted.ts';
 
 const withPasswords = { certificates: 'trusted', auth: 'password', identity: 'host' } as const;
 

@@ -1,11 +1,11 @@
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Verification } from '../../../../wizard/access/probes/verification.js';
-import { recordRemovalOfAdoptedUsers } from '../../../../wizard/dir/adoption.js';
-import { findNameRisks } from '../../../../wizard/dir/name-risks.js';
-import { execute } from '../../../support/programs.js';
-import { runHere } from '../../../support/quorate.js';
-import { adopted, handMade, test } from './adopted.js';
+import type { Verification } from '../../../../wizard/access/probes/verification.ts';
+import { recordRemovalOfAdoptedUsers } from '../../../../wizard/dir/adoption.ts';
+import { findNameRisks } from '../../../../wizard/dir/name-risks.ts';
+import { execute } from '../../../support/programs.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { adopted, handMade, test } from './adopted.ts';
 
 const results = ({ verifications }: { readonly verifications: readonly Verification[] }): string[] =>
   verifications.map(({ member, claim, outcome }) => `${member} ${claim} ${outcome}`).sort();

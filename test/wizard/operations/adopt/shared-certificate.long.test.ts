@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { revokedIn, serialOf } from '../../../lifecycle/adopted/clients.js';
-import { runHint } from '../../../support/quorate.js';
-import { adopted, test } from './adopted.js';
+import { revokedIn, serialOf } from '../../../lifecycle/adopted/clients.ts';
+import { runHint } from '../../../support/quorate.ts';
+import { adopted, test } from './adopted.ts';
 
 test('one certificate for members and clients is locked out only by name, and outlives its user', async (t) => {
   const { cluster, dir, run } = await adopted(t, { identity: 'member' });

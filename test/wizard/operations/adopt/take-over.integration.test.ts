@@ -1,13 +1,13 @@
 // The checks of a takeover that ask the running members. test/servers/takeover.long.test.ts takes over hosts.
 
-import { recordAdoptedMembers } from '../../../../wizard/dir/adoption.js';
-import type { HostContext } from '../../../../wizard/members/runtime/hosts/host.js';
-import type { DeployTarget } from '../../../../wizard/members/runtime/hosts/inspection.js';
-import { checkTakeOver } from '../../../../wizard/members/runtime/hosts/take-over.js';
-import type { Member } from '../../../../wizard/plan/plan.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { readPlan } from '../../decisions/fixtures.js';
-import { adopted, test } from './adopted.js';
+import { recordAdoptedMembers } from '../../../../wizard/dir/adoption.ts';
+import type { HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
+import type { DeployTarget } from '../../../../wizard/members/runtime/hosts/inspection.ts';
+import { checkTakeOver } from '../../../../wizard/members/runtime/hosts/take-over.ts';
+import type { Member } from '../../../../wizard/plan/plan.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { readPlan } from '../../decisions/fixtures.ts';
+import { adopted, test } from './adopted.ts';
 
 const asTarget = (member: Member) => ({ member, state: { isForeign: true, isRunning: true } }) as DeployTarget;
 

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { copyFileSync, cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test from 'ava';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { keysBelow } from '../../../support/folders.js';
-import { appliedCluster, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
-import { main } from '../../../support/quorate.js';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { keysBelow } from '../../../support/folders.ts';
+import { appliedCluster, plannedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { mountNamespace, withMountNamespace } from '../../../support/mounts.ts';
+import { main } from '../../../support/quorate.ts';
 
 const memberFile = (name: string): string => `members/m1/etc/quorate/${name}`;
 

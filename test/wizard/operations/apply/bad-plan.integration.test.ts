@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { temporaryFolder } from '../../../support/folders.js';
-import { quorate } from '../../../support/quorate.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { quorate } from '../../../support/quorate.ts';
 
 const good = 'version: 1\ncluster: { name: demo }\nmembers: [{ name: m1, host: 127.0.0.1 }]\n';
 

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { releaseChange } from '../../../../wizard/operations/apply/member-phase/host-differences.js';
-import type { LiveMembers } from '../../../../wizard/operations/member-state/live.js';
+import { releaseChange } from '../../../../wizard/operations/apply/member-phase/host-differences.ts';
+import type { LiveMembers } from '../../../../wizard/operations/member-state/live.ts';
 
 const live: LiveMembers = { serving: [], list: undefined };
 const release = { id: 'quorate-0.9.0-0123abcd', version: '0.9.0' };

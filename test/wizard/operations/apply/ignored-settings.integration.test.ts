@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('etcd').test(
   'apply refuses a setting that the installed etcd lacks, and up starts with a warning',

@@ -3,15 +3,15 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { engineFields } from '../../../support/flawed-etcd.js';
-import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
-import { seededRandom } from '../../../support/seeded-random.js';
-import { sized, testSeed } from '../../../support/size.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { engineFields } from '../../../support/flawed-etcd.ts';
+import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { seededRandom } from '../../../support/seeded-random.ts';
+import { sized, testSeed } from '../../../support/size.ts';
 
 const { test } = requires('etcd', 'etcdctl', 'curl');
 

@@ -1,9 +1,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import test from 'ava';
-import type { DoctorFinding } from '../../../../wizard/doctor/finding.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
+import type { DoctorFinding } from '../../../../wizard/doctor/finding.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
 
 test('edits that are not applied yet are described once, and not as faults', async (t) => {
   const cluster = await plannedCluster(t);

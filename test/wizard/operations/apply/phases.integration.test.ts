@@ -1,17 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import test from 'ava';
-import { noPassphrases } from '../../../../wizard/dir/authority.js';
-import { withPendingEdits } from '../../../../wizard/dir/plan-store.js';
-import { silentReporter } from '../../../../wizard/dir/session.js';
-import { reopenWorkspace } from '../../../../wizard/members/workspace.js';
-import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.js';
-import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.js';
-import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import { withPendingEdits } from '../../../../wizard/dir/plan-store.ts';
+import { silentReporter } from '../../../../wizard/dir/session.ts';
+import { reopenWorkspace } from '../../../../wizard/members/workspace.ts';
+import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.ts';
+import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.ts';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 
 const withEtcdctl = requires('etcdctl');
 

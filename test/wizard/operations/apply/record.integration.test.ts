@@ -2,11 +2,11 @@
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../../../wizard/plan/plan.js';
-import { bothEngines, engineOfRow } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import type { EngineName } from '../../../../wizard/plan/plan.ts';
+import { bothEngines, engineOfRow } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

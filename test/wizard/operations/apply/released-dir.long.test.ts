@@ -1,12 +1,12 @@
 // A DIR of 0.9.0 has no record of the applied plan.
 
 import { existsSync, readFileSync } from 'node:fs';
-import { engineOfRow } from '../../../support/engines.js';
-import { asUser, isAllowed } from '../../../support/etcdctl.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
-import { requires } from '../../../support/required-tools.js';
+import { engineOfRow } from '../../../support/engines.ts';
+import { asUser, isAllowed } from '../../../support/etcdctl.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { releasedMain } from '../../../support/released.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

@@ -1,8 +1,8 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { digestOf, sharedEntries } from '../../../../wizard/operations/sharing/contents.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
+import { digestOf, sharedEntries } from '../../../../wizard/operations/sharing/contents.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
 
 const entriesBelow = (dir: string) => readdirSync(dir, { recursive: true, withFileTypes: true });
 

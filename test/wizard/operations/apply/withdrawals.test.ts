@@ -1,6 +1,6 @@
 import test from 'ava';
-import { findKeptGrants, withdrawsAccess } from '../../../../wizard/operations/apply/withdrawals.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { findKeptGrants, withdrawsAccess } from '../../../../wizard/operations/apply/withdrawals.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 const now = new Date('2030-01-01');
 

@@ -7,10 +7,10 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Etcd3, GRPCDeadlineExceededError } from 'etcd3';
 import { ClusterError, EtcdClient } from '#cluster';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import type { TestCluster } from '../../../support/local-cluster.js';
-import { eventually } from '../../../support/wait.js';
-import type { Kit } from '../../portal/kits.js';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import type { TestCluster } from '../../../support/local-cluster.ts';
+import { eventually } from '../../../support/wait.ts';
+import type { Kit } from '../../portal/kits.ts';
 
 /** Whether something gives access now. */
 export type Probe = () => Promise<boolean>;

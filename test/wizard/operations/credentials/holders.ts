@@ -3,11 +3,11 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { portalLink } from '../../../../wizard/operations/portal/contact.js';
-import { runHere } from '../../../support/quorate.js';
-import type { PortalHere } from '../../portal/here.js';
-import { fileOf, invitationOf, inviteAndJoin, type Kit, runOk, signedIn, signInLink } from '../../portal/kits.js';
-import type { Probe, TestClients } from './clients.js';
+import { portalLink } from '../../../../wizard/operations/portal/contact.ts';
+import { runHere } from '../../../support/quorate.ts';
+import type { PortalHere } from '../../portal/here.ts';
+import { fileOf, invitationOf, inviteAndJoin, type Kit, runOk, signedIn, signInLink } from '../../portal/kits.ts';
+import type { Probe, TestClients } from './clients.ts';
 
 export interface Setting extends PortalHere {
   readonly t: ExecutionContext;

@@ -2,15 +2,15 @@
 
 import { readFileSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { allowDoctorErrors } from '../../../support/final-checks/index.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane } from '../../../support/tmux.js';
-import { portalHere } from '../../portal/here.js';
-import { runOk } from '../../portal/kits.js';
-import { TestClients } from './clients.js';
-import { checkCell, startTimeErrorMs } from './table.js';
+import { allowDoctorErrors } from '../../../support/final-checks/index.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane } from '../../../support/tmux.ts';
+import { portalHere } from '../../portal/here.ts';
+import { runOk } from '../../portal/kits.ts';
+import { TestClients } from './clients.ts';
+import { checkCell, startTimeErrorMs } from './table.ts';
 
 requires('etcdctl').test('on the included store, a password and its watches end with their kit', async (t) => {
   const here = await portalHere(t);

@@ -1,11 +1,11 @@
 // table.long.test.ts has all commands and credentials.
 
 import { readFileSync, writeFileSync } from 'node:fs';
-import { withGrants } from '../../../../wizard/plan/edit-text.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { runOk } from '../../portal/kits.js';
-import { TestClients } from './clients.js';
+import { withGrants } from '../../../../wizard/plan/edit-text.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { runOk } from '../../portal/kits.ts';
+import { TestClients } from './clients.ts';
 
 requires('etcd', 'etcdctl').test('on etcd, a revocation succeeds only once its open watch has ended', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'etcd', keyType: 'ecdsa-p256' });

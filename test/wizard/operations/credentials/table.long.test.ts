@@ -1,11 +1,11 @@
-import { bothEngines } from '../../../support/engines.js';
-import { requires } from '../../../support/required-tools.js';
-import { portalHere } from '../../portal/here.js';
-import { runningProvider } from '../../portal/provider.js';
-import { tokenIssuer } from '../../portal/token-issuer.js';
-import { TestClients } from './clients.js';
-import { jobUser, type Setting } from './holders.js';
-import { checkCell, type HolderKind, rows } from './table.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { portalHere } from '../../portal/here.ts';
+import { runningProvider } from '../../portal/provider.ts';
+import { tokenIssuer } from '../../portal/token-issuer.ts';
+import { TestClients } from './clients.ts';
+import { jobUser, type Setting } from './holders.ts';
+import { checkCell, type HolderKind, rows } from './table.ts';
 
 const titles = Object.keys(rows) as (keyof typeof rows)[];
 

@@ -3,15 +3,15 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { deviceIdOf } from '../../../../wizard/access/records/devices.js';
-import { openCluster } from '../../../../wizard/library/open.js';
-import type { Cluster } from '../../../../wizard/library/types.js';
-import type { Credential } from '../../../../wizard/operations/credentials/list.js';
-import { withoutUser, withPermissions } from '../../../../wizard/plan/edit-text.js';
-import { recordPlan } from '../../../support/record.js';
-import { eventually, until } from '../../../support/wait.js';
-import { fileOf, type Kit, runOk } from '../../portal/kits.js';
-import { type Holder, holders, type Setting } from './holders.js';
+import { deviceIdOf } from '../../../../wizard/access/records/devices.ts';
+import { openCluster } from '../../../../wizard/library/open.ts';
+import type { Cluster } from '../../../../wizard/library/types.ts';
+import type { Credential } from '../../../../wizard/operations/credentials/list.ts';
+import { withoutUser, withPermissions } from '../../../../wizard/plan/edit-text.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { eventually, until } from '../../../support/wait.ts';
+import { fileOf, type Kit, runOk } from '../../portal/kits.ts';
+import { type Holder, holders, type Setting } from './holders.ts';
 
 export type HolderKind = keyof typeof holders;
 export type Engine = 'included' | 'etcd';

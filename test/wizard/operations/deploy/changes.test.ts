@@ -1,9 +1,9 @@
 import test from 'ava';
-import { engineFor } from '../../../../wizard/members/engine/engines.js';
-import { fileChanges } from '../../../../wizard/members/runtime/hosts/changes.js';
-import { sha256 } from '../../../../wizard/members/runtime/hosts/tree.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
+import { engineFor } from '../../../../wizard/members/engine/engines.ts';
+import { fileChanges } from '../../../../wizard/members/runtime/hosts/changes.ts';
+import { sha256 } from '../../../../wizard/members/runtime/hosts/tree.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 

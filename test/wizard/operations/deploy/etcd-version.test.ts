@@ -3,16 +3,16 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
-import { silentReporter } from '../../../../wizard/dir/session.js';
-import { StateSection } from '../../../../wizard/dir/state.js';
-import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.js';
-import type { HostFacts } from '../../../../wizard/members/runtime/hosts/facts.js';
-import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.js';
-import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
-import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { silentReporter } from '../../../../wizard/dir/session.ts';
+import { StateSection } from '../../../../wizard/dir/state.ts';
+import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.ts';
+import type { HostFacts } from '../../../../wizard/members/runtime/hosts/facts.ts';
+import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
+import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.ts';
+import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const emptyHost: Partial<HostFacts> = { architecture: 'x86_64', data: [] };
 

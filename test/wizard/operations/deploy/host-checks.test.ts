@@ -4,14 +4,14 @@ import assert from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import type { Release } from '../../../../wizard/members/packaging/release.js';
-import { renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.js';
-import { parseHostFacts, parseHostProbe } from '../../../../wizard/members/runtime/hosts/facts.js';
-import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/members/runtime/hosts/host-checks.js';
-import { type HostGoal, hostRequirements } from '../../../../wizard/members/runtime/hosts/requirements.js';
-import { peersForRestart } from '../../../../wizard/members/runtime/restart-quorum.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
+import type { Release } from '../../../../wizard/members/packaging/release.ts';
+import { renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.ts';
+import { parseHostFacts, parseHostProbe } from '../../../../wizard/members/runtime/hosts/facts.ts';
+import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/members/runtime/hosts/host-checks.ts';
+import { type HostGoal, hostRequirements } from '../../../../wizard/members/runtime/hosts/requirements.ts';
+import { peersForRestart } from '../../../../wizard/members/runtime/restart-quorum.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 
@@ -47,7 +47,7 @@ interface Setup {
   readonly restored?: { readonly storageVersion: string };
 }
 
-const script = fileURLToPath(new URL('../../../../../templates/host/requirements.sh', import.meta.url));
+const script = fileURLToPath(new URL('../../../../templates/host/requirements.sh', import.meta.url));
 
 interface Verdict {
   /** With their hints. */

@@ -3,12 +3,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { hostScript } from '#templates';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { manualPath } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { samplePlan } from '../../../support/plans.js';
-import { execute } from '../../../support/programs.js';
-import { runHere } from '../../../support/quorate.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { manualPath } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { samplePlan } from '../../../support/plans.ts';
+import { execute } from '../../../support/programs.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 async function init(t: ExecutionContext, ...options: readonly string[]) {
   const dir = join(temporaryFolder(t), 'quorate');

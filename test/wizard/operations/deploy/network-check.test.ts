@@ -1,9 +1,9 @@
 // The hosts' answers are scripted, because a real member can't be made to exit between two probes.
 
 import test from 'ava';
-import { parseHostFacts } from '../../../../wizard/members/runtime/hosts/facts.js';
-import { checkNetwork } from '../../../../wizard/members/runtime/hosts/preflight.js';
-import type { Member } from '../../../../wizard/plan/plan.js';
+import { parseHostFacts } from '../../../../wizard/members/runtime/hosts/facts.ts';
+import { checkNetwork } from '../../../../wizard/members/runtime/hosts/preflight.ts';
+import type { Member } from '../../../../wizard/plan/plan.ts';
 
 const memberAt = (name: string, host: string): Member => ({
   name,

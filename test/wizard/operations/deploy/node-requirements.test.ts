@@ -3,14 +3,14 @@ import {
   defaultNodeVersion,
   satisfiesNode,
   wantedNodeVersion,
-} from '../../../../wizard/members/packaging/node-versions.js';
-import type { Release, ReleaseOptions } from '../../../../wizard/members/packaging/release.js';
-import { findViolations } from '../../../../wizard/members/runtime/hosts/conditions.js';
+} from '../../../../wizard/members/packaging/node-versions.ts';
+import type { Release, ReleaseOptions } from '../../../../wizard/members/packaging/release.ts';
+import { findViolations } from '../../../../wizard/members/runtime/hosts/conditions.ts';
 import {
   noOlderNode,
   type ReleaseUse,
   reasonsToKeep,
-} from '../../../../wizard/members/runtime/hosts/node-requirements.js';
+} from '../../../../wizard/members/runtime/hosts/node-requirements.ts';
 
 const release: Release = { id: '/opt/quorate/1.2.3-aaaaaaaa', version: '1.2.3', nodeVersion: '26.90.0' };
 

@@ -1,17 +1,17 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
-import { nextPkiFolder, pkiFolder } from '../../../../wizard/dir/layout.js';
-import { findViolations, renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.js';
-import { authorityDigest } from '../../../../wizard/members/runtime/hosts/installation.js';
+import { nextPkiFolder, pkiFolder } from '../../../../wizard/dir/layout.ts';
+import { findViolations, renderRequirements } from '../../../../wizard/members/runtime/hosts/conditions.ts';
+import { authorityDigest } from '../../../../wizard/members/runtime/hosts/installation.ts';
 import {
   type DirHistory,
   type OwnerRequirement,
   ownerRequirements,
-} from '../../../../wizard/members/runtime/hosts/owner-requirements.js';
-import { samplePlan } from '../../../support/plans.js';
+} from '../../../../wizard/members/runtime/hosts/owner-requirements.ts';
+import { samplePlan } from '../../../support/plans.ts';
 
-const script = fileURLToPath(new URL('../../../../../templates/host/requirements.sh', import.meta.url));
+const script = fileURLToPath(new URL('../../../../templates/host/requirements.sh', import.meta.url));
 const plan = samplePlan('etcd', 'systemd', 1);
 
 /** In the middle of a rotation. */

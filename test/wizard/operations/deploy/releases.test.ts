@@ -1,16 +1,16 @@
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
-import { silentReporter } from '../../../../wizard/dir/session.js';
-import { ownCode } from '../../../../wizard/members/packaging/contents.js';
-import { packCompressedTar } from '../../../../wizard/members/packaging/tar.js';
-import { parseHostFacts } from '../../../../wizard/members/runtime/hosts/facts.js';
-import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.js';
-import { describeReleaseChanges } from '../../../../wizard/members/runtime/hosts/release-changes.js';
-import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { silentReporter } from '../../../../wizard/dir/session.ts';
+import { ownCode } from '../../../../wizard/members/packaging/contents.ts';
+import { packCompressedTar } from '../../../../wizard/members/packaging/tar.ts';
+import { parseHostFacts } from '../../../../wizard/members/runtime/hosts/facts.ts';
+import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
+import { describeReleaseChanges } from '../../../../wizard/members/runtime/hosts/release-changes.ts';
+import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const { version, codeId } = ownCode();
 const member = (name: string, cluster = 'demo') =>

@@ -1,16 +1,16 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { Host } from '../../../../wizard/members/runtime/hosts/host.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import type { Channel } from '../../../../wizard/members/runtime/ssh/channel.js';
-import { connectAll } from '../../../../wizard/members/runtime/ssh/connect.js';
-import { HostConnection } from '../../../../wizard/members/runtime/ssh/connection.js';
-import { sshArguments } from '../../../../wizard/members/runtime/ssh/ssh.js';
-import { withSshPool } from '../../../../wizard/members/runtime/ssh/ssh-pool.js';
-import { localChannel } from '../../../../wizard/members/runtime/ssh/this-machine.js';
-import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { Host } from '../../../../wizard/members/runtime/hosts/host.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import type { Channel } from '../../../../wizard/members/runtime/ssh/channel.ts';
+import { connectAll } from '../../../../wizard/members/runtime/ssh/connect.ts';
+import { HostConnection } from '../../../../wizard/members/runtime/ssh/connection.ts';
+import { sshArguments } from '../../../../wizard/members/runtime/ssh/ssh.ts';
+import { withSshPool } from '../../../../wizard/members/runtime/ssh/ssh-pool.ts';
+import { localChannel } from '../../../../wizard/members/runtime/ssh/this-machine.ts';
+import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'included', run: 'systemd' }, members: [member] };

@@ -1,13 +1,13 @@
 import test from 'ava';
-import { testKit } from '../../../../wizard/access/try-kit.js';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { withRootClient } from '../../../../wizard/members/client/client.js';
-import { requestHealth, tlsHandshake } from '../../../../wizard/members/client/handshake.js';
-import { checkQuorumWithout, findLeader } from '../../../../wizard/members/client/membership.js';
-import { chooseBackup } from '../../../../wizard/operations/recovery/backup.js';
-import { asCancelled } from '../../../../wizard/util/errors/errors.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { testWorkspace } from '../../../support/workspace.js';
+import { testKit } from '../../../../wizard/access/try-kit.ts';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
+import { withRootClient } from '../../../../wizard/members/client/client.ts';
+import { requestHealth, tlsHandshake } from '../../../../wizard/members/client/handshake.ts';
+import { checkQuorumWithout, findLeader } from '../../../../wizard/members/client/membership.ts';
+import { chooseBackup } from '../../../../wizard/operations/recovery/backup.ts';
+import { asCancelled } from '../../../../wizard/util/errors/errors.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
 
 test('a check that is cancelled reports no problem of the cluster, a kit or a backup', async (t) => {
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });

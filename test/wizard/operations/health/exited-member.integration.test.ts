@@ -1,7 +1,7 @@
 import { mkdir, rm } from 'node:fs/promises';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd');
 

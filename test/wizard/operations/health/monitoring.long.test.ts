@@ -6,13 +6,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
 import { parse } from 'yaml';
 import { alertRules } from '#templates';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { execute as run } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { execute as run } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 
 requires('promtool').test('for members on hosts, Prometheus gets their addresses and a certificate', async (t) => {
   const cluster = await plannedCluster(t);

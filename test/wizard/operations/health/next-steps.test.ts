@@ -1,10 +1,10 @@
 import test from 'ava';
-import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.js';
-import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.js';
-import { findProblems } from '../../../../wizard/operations/health/problems.js';
-import type { MemberReport } from '../../../../wizard/operations/health/report.js';
-import { suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.js';
-import { samplePlan } from '../../../support/plans.js';
+import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.ts';
+import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.ts';
+import { findProblems } from '../../../../wizard/operations/health/problems.ts';
+import type { MemberReport } from '../../../../wizard/operations/health/report.ts';
+import { suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
+import { samplePlan } from '../../../support/plans.ts';
 
 // States of clusters on servers, which problem-cases.ts can't cause.
 

@@ -2,15 +2,15 @@
 
 import { chmodSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { daysAgo } from '../../../support/dates.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { succeed } from '../../../support/filled-clusters.js';
-import { plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { recordPlan } from '../../../support/record.js';
-import { readState, writeState } from '../../../support/state.js';
-import { applyLongAgo, fileCase, siteAt } from '../../certificates/expiry-cases.js';
-import { checkReports, type ExpectedProblem } from './reports.js';
+import { daysAgo } from '../../../support/dates.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { succeed } from '../../../support/filled-clusters.ts';
+import { plannedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { readState, writeState } from '../../../support/state.ts';
+import { applyLongAgo, fileCase, siteAt } from '../../certificates/expiry-cases.ts';
+import { checkReports, type ExpectedProblem } from './reports.ts';
 
 interface ProblemCase extends ExpectedProblem {
   /** Changes the plan's text. */

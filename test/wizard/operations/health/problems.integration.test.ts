@@ -1,15 +1,15 @@
 import { appendFileSync, rmSync } from 'node:fs';
 import test from 'ava';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.js';
-import type { StatusReport } from '../../../../wizard/operations/health/report.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { runHere, start } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
-import { checkProblemCases } from './problem-cases.js';
-import { checkReports, planOf } from './reports.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { findDisagreement, type MemberView } from '../../../../wizard/operations/health/agreement.ts';
+import type { StatusReport } from '../../../../wizard/operations/health/report.ts';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { runHere, start } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
+import { checkProblemCases } from './problem-cases.ts';
+import { checkReports, planOf } from './reports.ts';
 
 requires('etcdctl').test('every report shows each problem until it is fixed: the included store', (t) =>
   checkProblemCases(t, 'included'),

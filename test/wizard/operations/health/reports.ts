@@ -2,15 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { noPassphrases } from '../../../../wizard/dir/authority.js';
-import type { DoctorCode } from '../../../../wizard/doctor/finding.js';
-import { openWorkspace } from '../../../../wizard/members/workspace.js';
-import type { Health } from '../../../../wizard/operations/health/health.js';
-import { observeHealth } from '../../../../wizard/operations/health/observe.js';
-import { findProblems } from '../../../../wizard/operations/health/problems.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { problemLines, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.js';
-import type { TestCluster } from '../../../support/local-cluster.js';
+import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
+import { openWorkspace } from '../../../../wizard/members/workspace.ts';
+import type { Health } from '../../../../wizard/operations/health/health.ts';
+import { observeHealth } from '../../../../wizard/operations/health/observe.ts';
+import { findProblems } from '../../../../wizard/operations/health/problems.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { problemLines, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
+import type { TestCluster } from '../../../support/local-cluster.ts';
 
 export interface ExpectedProblem {
   readonly code: DoctorCode;

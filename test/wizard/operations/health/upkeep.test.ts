@@ -1,8 +1,8 @@
 import test from 'ava';
-import type { UpkeepReport } from '../../../../wizard/members/client/upkeep-reports.js';
-import { describeHostUpkeep } from '../../../../wizard/operations/health/host-backups.js';
-import type { MemberReport, StatusReport } from '../../../../wizard/operations/health/report.js';
-import { hostUpkeepProblems } from '../../../../wizard/operations/health/upkeep.js';
+import type { UpkeepReport } from '../../../../wizard/members/client/upkeep-reports.ts';
+import { describeHostUpkeep } from '../../../../wizard/operations/health/host-backups.ts';
+import type { MemberReport, StatusReport } from '../../../../wizard/operations/health/report.ts';
+import { hostUpkeepProblems } from '../../../../wizard/operations/health/upkeep.ts';
 
 test('hosts that have never saved a backup are a problem, except in their first hours', (t) => {
   const report: StatusReport = {

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { requires } from '../../../support/required-tools.js';
+import { asUser, atPort, etcdctlFor } from '../../../support/etcdctl.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });

@@ -2,14 +2,14 @@
 
 import { rm } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
-import { stopMember } from '../../../../wizard/members/runtime/local/member-process.js';
-import { withMember } from '../../../../wizard/plan/edit-text.js';
-import { roundsOnIdleCluster, startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.js';
-import { testEngine } from '../../../support/engines.js';
-import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
-import { succeed } from '../../../support/filled-clusters.js';
-import { freePort } from '../../../support/ports.js';
-import { requires } from '../../../support/required-tools.js';
+import { stopMember } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { withMember } from '../../../../wizard/plan/edit-text.ts';
+import { roundsOnIdleCluster, startAgedCluster, writePastSnapshot } from '../../../support/aged-cluster.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
+import { succeed } from '../../../support/filled-clusters.ts';
+import { freePort } from '../../../support/ports.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const engine = testEngine('etcd');
 const { serial } = requires('etcd', 'etcdctl');

@@ -2,10 +2,10 @@ import assert from 'node:assert';
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const rounds = 10;
 

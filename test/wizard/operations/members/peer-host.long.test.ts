@@ -3,14 +3,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.js';
-import { type Member, peerListenAddress, uncertifiedAddresses } from '../../../../wizard/plan/plan.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { type Member, peerListenAddress, uncertifiedAddresses } from '../../../../wizard/plan/plan.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const shell = async (line: string): Promise<string> => (await execute('sh', ['-c', line])).stdout;
 

@@ -2,10 +2,10 @@
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import { Cluster } from '../../../edits/cluster.js';
-import { checkOneCluster, processIds } from '../../../edits/observe.js';
-import { startCluster } from '../../../edits/run.js';
-import { requires } from '../../../support/required-tools.js';
+import { Cluster } from '../../../edits/cluster.ts';
+import { checkOneCluster, processIds } from '../../../edits/observe.ts';
+import { startCluster } from '../../../edits/run.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

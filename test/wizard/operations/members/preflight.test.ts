@@ -1,11 +1,11 @@
 import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import type { PreparedChanges } from '../../../../wizard/members/runtime/driver.js';
-import { findUnmountedDisk } from '../../../../wizard/members/runtime/local/mounts.js';
-import { judgeStarts } from '../../../../wizard/members/runtime/start-preflight.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { onLinux } from '../../../support/required-tools.js';
+import type { PreparedChanges } from '../../../../wizard/members/runtime/driver.ts';
+import { findUnmountedDisk } from '../../../../wizard/members/runtime/local/mounts.ts';
+import { judgeStarts } from '../../../../wizard/members/runtime/start-preflight.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { onLinux } from '../../../support/required-tools.ts';
 
 const member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 

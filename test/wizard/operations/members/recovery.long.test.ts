@@ -3,12 +3,12 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import which from 'which';
-import { allowDoctorErrors } from '../../../support/final-checks/index.js';
-import { flawedEtcd, nameEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
+import { allowDoctorErrors } from '../../../support/final-checks/index.ts';
+import { flawedEtcd, nameEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 async function votersOf(cluster: TestCluster): Promise<string[]> {
   const { stdout } = await cluster.run(['member', 'list', '--json']);

@@ -1,16 +1,16 @@
 import { readFileSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
-import { applyArtifacts } from '../../../../wizard/artifacts/apply.js';
-import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
-import { rollOut, startsMember } from '../../../../wizard/members/rollout/rollout.js';
-import { changeScopes } from '../../../../wizard/members/runtime/driver.js';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { readPlan } from '../../decisions/fixtures.js';
+import { applyArtifacts } from '../../../../wizard/artifacts/apply.ts';
+import { readProcessEnv } from '../../../../wizard/dir/process-identity.ts';
+import { rollOut, startsMember } from '../../../../wizard/members/rollout/rollout.ts';
+import { changeScopes } from '../../../../wizard/members/runtime/driver.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { readPlan } from '../../decisions/fixtures.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
 

@@ -1,7 +1,7 @@
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor } from '../../../support/etcdctl.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(

@@ -1,17 +1,17 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
-import { recordAbandonedHosts } from '../../../../wizard/dir/abandoned-hosts.js';
-import { noPassphrases } from '../../../../wizard/dir/authority.js';
-import { memberFolder } from '../../../../wizard/dir/layout.js';
-import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { silentReporter } from '../../../../wizard/dir/session.js';
-import { openWorkspace } from '../../../../wizard/members/workspace.js';
-import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.js';
-import { startEtcd } from '../../../support/etcd.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { recordAbandonedHosts } from '../../../../wizard/dir/abandoned-hosts.ts';
+import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import { memberFolder } from '../../../../wizard/dir/layout.ts';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
+import { silentReporter } from '../../../../wizard/dir/session.ts';
+import { openWorkspace } from '../../../../wizard/members/workspace.ts';
+import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.ts';
+import { startEtcd } from '../../../support/etcd.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 /** Replaces the keys of m2 as a recovery does. `before` has the member on its old host, and `after` on another. */
 async function abandonHost(t: ExecutionContext) {

@@ -3,16 +3,16 @@
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { ensureIdentity } from '../../../../wizard/access/identity.js';
-import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.js';
-import { recordRestoredCluster } from '../../../../wizard/dir/restore-history.js';
-import { silentReporter } from '../../../../wizard/dir/session.js';
-import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
-import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { ensureIdentity } from '../../../../wizard/access/identity.ts';
+import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.ts';
+import { recordRestoredCluster } from '../../../../wizard/dir/restore-history.ts';
+import { silentReporter } from '../../../../wizard/dir/session.ts';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.ts';
+import { backUpOnHost } from '../../../../wizard/operations/upkeep/on-host/backup.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const start = Date.now() - 30 * dayMs;
 const day = (number: number): Date => new Date(start + number * dayMs);

@@ -8,7 +8,7 @@ import type {
   MemberState,
   ObservedCluster,
   RecoveryStep,
-} from '../../../../wizard/members/rollout/recovery/model.js';
+} from '../../../../wizard/members/rollout/recovery/model.ts';
 import {
   appliedWritesOf,
   type Disk,
@@ -20,7 +20,7 @@ import {
   type Quorum,
   revisionOf,
   termOf,
-} from './fake-network.js';
+} from './fake-network.ts';
 
 /** A step that fails as it would on real hosts, which ends the command. */
 export class StepFailure extends Error {}

@@ -1,8 +1,8 @@
 // What happens to a cluster between two commands.
 
-import type { Random } from '../../members/rollout/random.js';
-import { type Machine, termOf } from './fake-network.js';
-import type { FakeSite } from './fake-site.js';
+import type { Random } from '../../members/rollout/random.ts';
+import { type Machine, termOf } from './fake-network.ts';
+import type { FakeSite } from './fake-site.ts';
 
 type Fault = (machine: Machine, site: FakeSite, random: Random) => void;
 

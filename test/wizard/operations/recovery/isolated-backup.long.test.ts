@@ -1,12 +1,12 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dayMs } from '#pki';
-import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.js';
-import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/on-host/backup.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.ts';
+import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/on-host/backup.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 
 for (const engine of ['included', 'etcd'] as const)
   requires('etcd').test(

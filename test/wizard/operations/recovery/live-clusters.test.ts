@@ -1,5 +1,5 @@
 import test from 'ava';
-import { groupByCluster } from '../../../../wizard/operations/recovery/live-clusters.js';
+import { groupByCluster } from '../../../../wizard/operations/recovery/live-clusters.ts';
 
 const responder = (name: string, clusterId: bigint, leader: bigint) => ({
   name,

@@ -3,16 +3,16 @@
 
 import assert from 'node:assert';
 import test from 'ava';
-import { possibleLoss } from '../../../../wizard/members/rollout/recovery/loss.js';
+import { possibleLoss } from '../../../../wizard/members/rollout/recovery/loss.ts';
 import type {
   LiveCluster,
   MemberState,
   ObservedCluster,
   ServingMember,
   StoredData,
-} from '../../../../wizard/members/rollout/recovery/model.js';
-import { planRecovery } from '../../../../wizard/members/rollout/recovery/planner.js';
-import { refusalError } from '../../../../wizard/members/rollout/recovery/refusals.js';
+} from '../../../../wizard/members/rollout/recovery/model.ts';
+import { planRecovery } from '../../../../wizard/members/rollout/recovery/planner.ts';
+import { refusalError } from '../../../../wizard/members/rollout/recovery/refusals.ts';
 
 const listed = ['m1', 'm2', 'm3'].map((name) => ({ name, peerUrl: name, isLearner: false }));
 

@@ -1,10 +1,10 @@
 import { rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { engineNames } from '../../../../wizard/plan/values.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
+import { engineNames } from '../../../../wizard/plan/values.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { inKit } from '../../../support/shell.ts';
 
 /** etcd commits its database every 100 ms, but writes the commit index to its log only with the next entry. */
 const storeCommitMs = 500;

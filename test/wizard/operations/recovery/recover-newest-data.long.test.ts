@@ -2,15 +2,15 @@
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { stopMember, stopMembers } from '../../../../wizard/members/runtime/local/member-process.js';
-import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.js';
-import { memberSchema } from '../../../../wizard/plan/schema.js';
-import { testEngine } from '../../../support/engines.js';
-import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
+import { stopMember, stopMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.ts';
+import { memberSchema } from '../../../../wizard/plan/schema.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { inKit } from '../../../support/shell.ts';
 
 const engine = testEngine();
 
@@ -22,7 +22,7 @@ function loseData({ at }: TestCluster, ...names: readonly string[]): void {
 }
 
 async function killRecovery(cluster: TestCluster, after: string): Promise<void> {
-  const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url);
+  const killHook = new URL('../../../lifecycle/kill-hook.ts', import.meta.url);
   const { stderr } = await cluster.run(['recover', '--yes', '--verbose'], {
     NODE_OPTIONS: `--import=${killHook}`,
     KILL_AFTER: after,

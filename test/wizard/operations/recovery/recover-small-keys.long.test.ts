@@ -1,6 +1,6 @@
 import test from 'ava';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
 
 test('after small keys have filled the store, deleting them and one recovery make room on all members', async (t) => {
   const { cluster, runOk } = await prepared(t, { engine: 'included', count: 3 });

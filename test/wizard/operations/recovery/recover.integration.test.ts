@@ -5,12 +5,12 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { readIdentityRole } from '../../../../wizard/access/identity.js';
-import { bothEngines } from '../../../support/engines.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
+import { readIdentityRole } from '../../../../wizard/access/identity.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { inKit } from '../../../support/shell.ts';
 
 for (const engine of bothEngines) {
   const check = (engine === 'etcd' ? requires('etcd') : requires()).test;

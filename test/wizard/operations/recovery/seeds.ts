@@ -1,5 +1,5 @@
 import test from 'ava';
-import { Simulation } from './simulation.js';
+import { Simulation } from './simulation.ts';
 
 /** Without these, the simulation would pass without having tried them. */
 const rareEvents = [

@@ -1,6 +1,6 @@
 import test from 'ava';
-import { sized, testSeed } from '../../../support/size.js';
-import { simulation } from './seeds.js';
+import { sized, testSeed } from '../../../support/size.ts';
+import { simulation } from './seeds.ts';
 
 const first = testSeed * 1_000_000;
 

@@ -1,13 +1,13 @@
 // Runs the recovery planner against random clusters. Commands are killed after any step, and followed by any other.
 
 import assert from 'node:assert';
-import { type Loss, possibleLoss } from '../../../../wizard/members/rollout/recovery/loss.js';
-import type { Fate, Recovery, RecoveryStep, Refusal } from '../../../../wizard/members/rollout/recovery/model.js';
-import { planRecovery } from '../../../../wizard/members/rollout/recovery/planner.js';
-import { Random } from '../../members/rollout/random.js';
-import { isReachable, type Machine, peersOf, revisionOf, writesOf } from './fake-network.js';
-import { FakeSite, type Replacements, StepFailure, snapshotOf } from './fake-site.js';
-import { injectFault, reconnect } from './faults.js';
+import { type Loss, possibleLoss } from '../../../../wizard/members/rollout/recovery/loss.ts';
+import type { Fate, Recovery, RecoveryStep, Refusal } from '../../../../wizard/members/rollout/recovery/model.ts';
+import { planRecovery } from '../../../../wizard/members/rollout/recovery/planner.ts';
+import { Random } from '../../members/rollout/random.ts';
+import { isReachable, type Machine, peersOf, revisionOf, writesOf } from './fake-network.ts';
+import { FakeSite, type Replacements, StepFailure, snapshotOf } from './fake-site.ts';
+import { injectFault, reconnect } from './faults.ts';
 
 interface Command {
   readonly replacements: Replacements;

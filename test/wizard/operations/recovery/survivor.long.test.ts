@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
-import { bothEngines } from '../../../support/engines.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { recoverFromLaggingSurvivor } from './survivor.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { recoverFromLaggingSurvivor } from './survivor.ts';
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(`a survivor serves no client with withdrawn access: ${engine}`, async (t) => {

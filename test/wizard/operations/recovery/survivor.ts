@@ -3,10 +3,10 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor, kitIn } from '../../../support/etcdctl.js';
-import { startStoppable } from '../../../support/programs.js';
-import { until } from '../../../support/wait.js';
-import type { RestoreScene } from '../restore/ended-access.js';
+import { etcdctlFor, kitIn } from '../../../support/etcdctl.ts';
+import { startStoppable } from '../../../support/programs.ts';
+import { until } from '../../../support/wait.ts';
+import type { RestoreScene } from '../restore/ended-access.ts';
 
 export interface SurvivorScene extends Omit<RestoreScene, 'loseData'> {
   /** Kills the third member. */
@@ -17,7 +17,7 @@ export interface SurvivorScene extends Omit<RestoreScene, 'loseData'> {
   loseOthers(): Promise<unknown>;
 }
 
-const endedClients = fileURLToPath(new URL('../../../support/ended-clients.js', import.meta.url));
+const endedClients = fileURLToPath(new URL('../../../support/ended-clients.ts', import.meta.url));
 
 export async function recoverFromLaggingSurvivor(t: ExecutionContext, scene: SurvivorScene): Promise<void> {
   const { dir, endpoints, on, runOk } = scene;

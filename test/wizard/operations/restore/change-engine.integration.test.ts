@@ -1,8 +1,8 @@
 import { readFileSync, renameSync } from 'node:fs';
 import { EtcdClient } from '#cluster';
-import { runDoctor } from '../../../support/final-checks/doctor.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { runDoctor } from '../../../support/final-checks/doctor.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const text = (value: Uint8Array | undefined): string => Buffer.from(value ?? []).toString();
 

@@ -1,8 +1,8 @@
 import { rmSync } from 'node:fs';
-import { bothEngines } from '../../../support/engines.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { restoreAfterAccessHasEnded } from './ended-access.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { restoreAfterAccessHasEnded } from './ended-access.ts';
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(`a restore revives no access, and no watch misses a write: ${engine}`, async (t) => {

@@ -3,9 +3,9 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import { connectionFlags, type EtcdctlOptions, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.js';
-import { startStoppable } from '../../../support/programs.js';
-import { until } from '../../../support/wait.js';
+import { connectionFlags, type EtcdctlOptions, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.ts';
+import { startStoppable } from '../../../support/programs.ts';
+import { until } from '../../../support/wait.ts';
 
 /** A running cluster, whose user app has the role writer for /app/. */
 export interface RestoreScene {
@@ -19,7 +19,7 @@ export interface RestoreScene {
   loseData(): Promise<unknown>;
 }
 
-const endedClients = fileURLToPath(new URL('../../../support/ended-clients.js', import.meta.url));
+const endedClients = fileURLToPath(new URL('../../../support/ended-clients.ts', import.meta.url));
 
 /** Ends access in three ways after a snapshot, and restores that while the cluster runs, and again after its loss. */
 export async function restoreAfterAccessHasEnded(t: ExecutionContext, scene: RestoreScene): Promise<void> {

@@ -1,11 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
-import { bothEngines } from '../../../support/engines.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { discardData, succeed } from '../../../support/filled-clusters.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { discardData, succeed } from '../../../support/filled-clusters.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const withTools = requires('etcd', 'etcdctl');
 

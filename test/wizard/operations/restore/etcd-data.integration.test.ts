@@ -1,15 +1,15 @@
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
-import { BoltReader } from '../../../../cluster/bolt/index.js';
-import { writeBuckets } from '../../../../cluster/maintenance/maintenance.js';
-import { restoreEtcdSnapshot, summarizeSnapshot } from '../../../../cluster/snapshots.js';
-import { etcdEngine } from '../../../../wizard/members/engine/etcd.js';
-import { requireReadableData } from '../../../../wizard/members/engine/restored-data.js';
-import { findEtcdutl } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { requires } from '../../../support/required-tools.js';
-import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
+import { BoltReader } from '../../../../cluster/bolt/index.ts';
+import { writeBuckets } from '../../../../cluster/maintenance/maintenance.ts';
+import { restoreEtcdSnapshot, summarizeSnapshot } from '../../../../cluster/snapshots.ts';
+import { etcdEngine } from '../../../../wizard/members/engine/etcd.ts';
+import { requireReadableData } from '../../../../wizard/members/engine/restored-data.ts';
+import { findEtcdutl } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.ts';
 
 function values(file: string, bucket: string): readonly string[] {
   const database = BoltReader.open(file);

@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { summarizeSnapshot } from '../../../../cluster/snapshots.js';
-import { etcdEngine } from '../../../../wizard/members/engine/etcd.js';
-import { etcdctlWith } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePorts } from '../../../support/ports.js';
-import { execute } from '../../../support/programs.js';
-import { until } from '../../../support/wait.js';
+import { summarizeSnapshot } from '../../../../cluster/snapshots.ts';
+import { etcdEngine } from '../../../../wizard/members/engine/etcd.ts';
+import { etcdctlWith } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { execute } from '../../../support/programs.ts';
+import { until } from '../../../support/wait.ts';
 
 /** A cluster at new addresses. No member is running, and none has data. */
 export async function etcdCluster(t: ExecutionContext, count: number) {

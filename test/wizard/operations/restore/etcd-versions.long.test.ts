@@ -1,9 +1,9 @@
 import { readFile, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
-import { findInPath } from '../../../../wizard/util/find-in-path.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
-import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.js';
+import { findInPath } from '../../../../wizard/util/find-in-path.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { etcdCluster, snapshotOfStoppedMember } from './etcd-data.ts';
 
 const withTools = requires('etcd', 'etcd-3.5', 'etcdctl');
 

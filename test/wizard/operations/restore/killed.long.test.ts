@@ -1,12 +1,12 @@
 // Kills `snapshot restore` at random moments.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { seededRandom } from '../../../support/seeded-random.js';
-import { sized, testSeed } from '../../../support/size.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { seededRandom } from '../../../support/seeded-random.ts';
+import { sized, testSeed } from '../../../support/size.ts';
 
 const rounds = sized(12, 60);
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { inspectKubeadmManifest } from '../../../../wizard/members/runtime/external/kubeadm-manifest.js';
-import { defaultPlan } from '../../../../wizard/plan/plan.js';
-import { kubeadmManifest, type ManifestChanges } from './kubeadm-manifest.js';
+import { inspectKubeadmManifest } from '../../../../wizard/members/runtime/external/kubeadm-manifest.ts';
+import { defaultPlan } from '../../../../wizard/plan/plan.ts';
+import { kubeadmManifest, type ManifestChanges } from './kubeadm-manifest.ts';
 
 const member = { name: 'node1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 const plan = { ...defaultPlan, members: [member, { ...member, name: 'node2', host: '10.0.0.2' }] };

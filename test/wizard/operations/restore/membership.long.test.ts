@@ -1,16 +1,16 @@
 import { readFile, rm } from 'node:fs/promises';
 import test from 'ava';
-import { stopMember } from '../../../../wizard/members/runtime/local/member-process.js';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { bothEngines } from '../../../support/engines.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { discardData, succeed } from '../../../support/filled-clusters.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { type Ended, quorate } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { stopMember } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { discardData, succeed } from '../../../support/filled-clusters.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { type Ended, quorate } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const address = async (): Promise<string> => `127.0.0.1:${await freePort()},${await freePort()}`;
 

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { fetchPage } from '../../../../wizard/members/client/pages.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
+import { fetchPage } from '../../../../wizard/members/client/pages.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('etcd').serial('after each restore, etcd rejects earlier tokens, and has a higher term', async (t) => {
   endsBroken(t, 'its member is stopped, and left to the user');

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane, reply } from '../../../support/tmux.js';
-import { undoLine } from './undo.js';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane, reply } from '../../../support/tmux.ts';
+import { undoLine } from './undo.ts';
 
 requires('etcdctl').test("another cluster's snapshot needs an option, and its users get no access", async (t) => {
   const other = await prepared(t, {});

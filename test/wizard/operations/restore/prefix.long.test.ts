@@ -1,13 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { putOperation } from '#cluster';
-import { readWorkspace, withSession } from '../../../../wizard/library/session.js';
-import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.js';
-import { bothEngines } from '../../../support/engines.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { succeed } from '../../../support/filled-clusters.js';
-import { appliedCluster, rootClient } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { readWorkspace, withSession } from '../../../../wizard/library/session.ts';
+import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { succeed } from '../../../support/filled-clusters.ts';
+import { appliedCluster, rootClient } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('etcd', 'etcdctl').test(
   "deleted keys are put back from either engine's snapshot, and nothing else changes",

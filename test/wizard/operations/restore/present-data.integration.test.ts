@@ -1,16 +1,16 @@
 import { join } from 'node:path';
 import test from 'ava';
-import { readWorkspace, withSession } from '../../../../wizard/library/session.js';
-import { findPresentAccess } from '../../../../wizard/operations/restore/present-access.js';
-import { withPresentData } from '../../../../wizard/operations/restore/present-data.js';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { undoLine } from './undo.js';
+import { readWorkspace, withSession } from '../../../../wizard/library/session.ts';
+import { findPresentAccess } from '../../../../wizard/operations/restore/present-access.ts';
+import { withPresentData } from '../../../../wizard/operations/restore/present-data.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { undoLine } from './undo.ts';
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(

@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { CompanyPki } from '../../../support/company-pki.js';
-import { canWrite, certificateAt, copyKit, exits } from '../../../support/kit-copies.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane } from '../../../support/tmux.js';
+import { CompanyPki } from '../../../support/company-pki.ts';
+import { canWrite, certificateAt, copyKit, exits } from '../../../support/kit-copies.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane } from '../../../support/tmux.ts';
 
 const { serial: test } = requires('etcdctl', 'openssl', 'tmux');
 const rotateCa = ['cert', 'rotate-ca'];

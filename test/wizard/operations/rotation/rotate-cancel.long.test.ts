@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { CompanyPki } from '../../../support/company-pki.js';
-import { testEngine } from '../../../support/engines.js';
-import { allowDoctorErrors } from '../../../support/final-checks/index.js';
-import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { runningPortal } from '../../portal/portal.js';
+import { CompanyPki } from '../../../support/company-pki.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { allowDoctorErrors } from '../../../support/final-checks/index.ts';
+import { canWrite, copyKit, exits, kitIn } from '../../../support/kit-copies.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { runningPortal } from '../../portal/portal.ts';
 
 const engine = testEngine();
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { testEngine } from '../../../support/engines.js';
-import { runDoctor } from '../../../support/final-checks/doctor.js';
+import { testEngine } from '../../../support/engines.ts';
+import { runDoctor } from '../../../support/final-checks/doctor.ts';
 import {
   canWrite,
   certificateAt,
@@ -12,13 +12,13 @@ import {
   type KitCopy,
   kitIn,
   listNumberOf,
-} from '../../../support/kit-copies.js';
-import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane } from '../../../support/tmux.js';
-import { eventually } from '../../../support/wait.js';
+} from '../../../support/kit-copies.ts';
+import { appliedCluster, isAlive, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane } from '../../../support/tmux.ts';
+import { eventually } from '../../../support/wait.ts';
 
 const engine = testEngine();
 

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { createAuthority } from '#pki';
-import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { quorate } from '../../../support/quorate.js';
-import { releasedMain } from '../../../support/released.js';
-import { requires } from '../../../support/required-tools.js';
+import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { releasedMain } from '../../../support/released.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const tools = requires('etcd', 'etcdctl', 'openssl');
 const rotateCa = ['cert', 'rotate-ca'];

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { canWrite, copyKit, exits } from '../../../support/kit-copies.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { canWrite, copyKit, exits } from '../../../support/kit-copies.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('etcdctl').test('--new-keys replaces leaked passwords at --finish, once Patroni is paused', async (t) => {
   const cluster = await appliedCluster(t);

@@ -2,10 +2,10 @@
 
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { runningPortal, type TestPortal } from '../../portal/portal.js';
+import { canWrite, exits, type KitCopy, kitIn } from '../../../support/kit-copies.ts';
+import { quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { runningPortal, type TestPortal } from '../../portal/portal.ts';
 
 const tools = requires('etcd', 'etcdctl');
 const rotateCa = ['cert', 'rotate-ca'];

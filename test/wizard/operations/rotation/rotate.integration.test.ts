@@ -4,12 +4,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import test from 'ava';
 import { createAuthority } from '#pki';
-import { nextCaName } from '../../../../wizard/certificates/ca.js';
-import { runDoctor } from '../../../support/final-checks/doctor.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { nextCaName } from '../../../../wizard/certificates/ca.ts';
+import { runDoctor } from '../../../support/final-checks/doctor.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 
 const read = (cluster: TestCluster, path: string): string => readFileSync(cluster.at(path), 'utf8');
 const issuerOf = (cluster: TestCluster, path: string): string =>

@@ -2,14 +2,14 @@ import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeF
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
-import { connectAsRoot } from '../../../../wizard/members/client/client.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { mountNamespace, withMountNamespace } from '../../../support/mounts.js';
-import { execute } from '../../../support/programs.js';
-import { main, quorate } from '../../../support/quorate.js';
+import { connectAsRoot } from '../../../../wizard/members/client/client.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { mountNamespace, withMountNamespace } from '../../../support/mounts.ts';
+import { execute } from '../../../support/programs.ts';
+import { main, quorate } from '../../../support/quorate.ts';
 
 const keys = 20;
 
@@ -248,7 +248,7 @@ function dirOfFiles(t: ExecutionContext): string {
   return folder;
 }
 
-const fill = fileURLToPath(new URL('fill-disk.js', import.meta.url));
+const fill = fileURLToPath(new URL('fill-disk.ts', import.meta.url));
 
 withMountNamespace().test(
   'a member stops on a full disk with the reason, and restarts with all acknowledged writes',

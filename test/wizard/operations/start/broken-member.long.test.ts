@@ -1,9 +1,9 @@
 import { rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 type EngineName = 'included' | 'etcd';
 

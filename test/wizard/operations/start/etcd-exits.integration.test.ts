@@ -2,10 +2,10 @@
 
 import { spawnSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/members/runtime/log-patterns.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { hostRemedy, lastExitReason, meansLostData } from '../../../../wizard/members/runtime/log-patterns.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 /** The two pages that bbolt validates before it reads the others. */
 const metaBytes = 2 * 4096;

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { connectAsRoot } from '../../../../wizard/members/client/client.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
+import { connectAsRoot } from '../../../../wizard/members/client/client.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 // As a process of its own: `put DIR` puts large values until one is not acknowledged and prints how many were;
 // `check DIR N` fails unless the first N are all there.

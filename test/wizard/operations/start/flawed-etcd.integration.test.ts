@@ -4,13 +4,13 @@ import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { createCluster } from '../../../../wizard/library/cluster.js';
-import { versionOfEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, checkAndStopAtEnd, plannedCluster } from '../../../support/local-cluster.js';
-import { main, runHere } from '../../../support/quorate.js';
-import { requires, unavailable } from '../../../support/required-tools.js';
-import { answer, openPane } from '../../../support/tmux.js';
+import { createCluster } from '../../../../wizard/library/cluster.ts';
+import { versionOfEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, checkAndStopAtEnd, plannedCluster } from '../../../support/local-cluster.ts';
+import { main, runHere } from '../../../support/quorate.ts';
+import { requires, unavailable } from '../../../support/required-tools.ts';
+import { answer, openPane } from '../../../support/tmux.ts';
 
 const version = versionOfEtcd();
 const flawed = version.startsWith('3.4.')

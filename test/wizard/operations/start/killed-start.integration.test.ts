@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { findProcessesByEnv } from '../../../../wizard/dir/process-identity.js';
-import { appliedCluster, isAlive } from '../../../support/local-cluster.js';
-import { quorate } from '../../../support/quorate.js';
-import { until } from '../../../support/wait.js';
+import { findProcessesByEnv } from '../../../../wizard/dir/process-identity.ts';
+import { appliedCluster, isAlive } from '../../../support/local-cluster.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { until } from '../../../support/wait.ts';
 
-const killHook = new URL('../../../lifecycle/kill-hook.js', import.meta.url).href;
+const killHook = new URL('../../../lifecycle/kill-hook.ts', import.meta.url).href;
 const maxSideEffects = 12;
 
 test('a member is found again if up is killed right after starting it', async (t) => {

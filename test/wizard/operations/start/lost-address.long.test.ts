@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { quoteShell } from '#templates';
-import { acceptEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { execute } from '../../../support/programs.js';
-import { main, quorate } from '../../../support/quorate.js';
-import { asRoot } from '../../../support/required-tools.js';
+import { acceptEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { execute } from '../../../support/programs.ts';
+import { main, quorate } from '../../../support/quorate.ts';
+import { asRoot } from '../../../support/required-tools.ts';
 
 const { serial: test } = asRoot('etcd', 'etcdctl', 'unshare', 'ip');
 

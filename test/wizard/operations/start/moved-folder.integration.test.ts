@@ -1,10 +1,10 @@
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { defaultKeyType } from '#pki';
-import { readProcessEnv } from '../../../../wizard/dir/process-identity.js';
-import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
+import { readProcessEnv } from '../../../../wizard/dir/process-identity.ts';
+import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 /** Changes a line of a pid file: 1 is the host, 2 the boot and the tick of the start. */
 function rewritePid({ at }: TestCluster, member: string, line: 1 | 2, change: (text: string) => string): void {

@@ -1,8 +1,8 @@
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { requires } from '../../../support/required-tools.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 async function urlsOf(cluster: TestCluster): Promise<Map<string, readonly string[]>> {
   const { stdout } = await cluster.run(['member', 'list', '--json']);

@@ -6,17 +6,17 @@ import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { portalFiles, portalFolder } from '../../../../wizard/dir/layout.js';
-import { stableNodePath } from '../../../../wizard/util/macos.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, isAlive, plannedCluster, rootClient } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { readState } from '../../../support/state.js';
+import { portalFiles, portalFolder } from '../../../../wizard/dir/layout.ts';
+import { stableNodePath } from '../../../../wizard/util/macos.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, isAlive, plannedCluster, rootClient } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { readState } from '../../../support/state.ts';
 
-const imitate = (name: string) => ({ NODE_OPTIONS: `--import ${new URL(`imitations/${name}.js`, import.meta.url)}` });
+const imitate = (name: string) => ({ NODE_OPTIONS: `--import ${new URL(`imitations/${name}.ts`, import.meta.url)}` });
 
 /** The environment of a Mac without etcd, on which downloads fail. */
 async function mac(t: ExecutionContext, hardwareId = 'A1') {

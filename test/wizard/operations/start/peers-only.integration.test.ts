@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import test, { type ExecutionContext } from 'ava';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 // Whoever gets in at a peer port speaks for a member, and a member's word is that of any user.
 

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd');
 

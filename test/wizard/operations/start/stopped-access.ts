@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
-import type { ClusterOptions, TestCluster } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
+import type { ClusterOptions, TestCluster } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
 
 /** Uses a copy of the kit, with a new connection for each attempt, so that no backoff hides a short window. */
 export function clientOf(cluster: TestCluster, user: string) {

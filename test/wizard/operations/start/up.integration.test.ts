@@ -5,13 +5,13 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
-import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-identity.js';
-import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { main, quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually, until } from '../../../support/wait.js';
+import { mayBeAlive, processIdentity } from '../../../../wizard/dir/process-identity.ts';
+import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { appliedCluster, isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { main, quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually, until } from '../../../support/wait.ts';
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { bothEngines } from '../../../support/engines.js';
-import { requires } from '../../../support/required-tools.js';
-import { clientOf, countAccepted, narrowByEdit, startedCluster, write } from './stopped-access.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { clientOf, countAccepted, narrowByEdit, startedCluster, write } from './stopped-access.ts';
 
 for (const engine of bothEngines)
   requires('etcd').test(`${engine}: access that was withdrawn while stopped never works again`, async (t) => {

@@ -1,11 +1,11 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '#cluster';
-import { bothEngines } from '../../../support/engines.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { until } from '../../../support/wait.js';
-import { clientOf, countAccepted, narrowByEdit, startedCluster, write } from './stopped-access.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { until } from '../../../support/wait.ts';
+import { clientOf, countAccepted, narrowByEdit, startedCluster, write } from './stopped-access.ts';
 
 const { test } = requires('etcd');
 

@@ -1,8 +1,8 @@
 import test from 'ava';
-import type { PastRestore } from '../../../../wizard/dir/restore-history.js';
-import { type BackupStamp, nextBackupStamp } from '../../../../wizard/members/client/backup-stamp.js';
-import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.js';
-import { fc } from '../../../support/fast-check.js';
+import type { PastRestore } from '../../../../wizard/dir/restore-history.ts';
+import { type BackupStamp, nextBackupStamp } from '../../../../wizard/members/client/backup-stamp.ts';
+import { type BackupFacts, selectBackup } from '../../../../wizard/operations/recovery/backup-choice.ts';
+import { fc } from '../../../support/fast-check.ts';
 
 const now = new Date(1000);
 const stamp = (clusterId: string, since: number, at: number): BackupStamp => ({ clusterId, since, at });

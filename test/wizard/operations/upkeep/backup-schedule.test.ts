@@ -1,5 +1,5 @@
 import test from 'ava';
-import { type BackupState, nextBackupStep } from '../../../../wizard/operations/upkeep/on-host/backup-schedule.js';
+import { type BackupState, nextBackupStep } from '../../../../wizard/operations/upkeep/on-host/backup-schedule.ts';
 
 const now = new Date('2026-06-01T00:00:00Z');
 const ago = (hours: number): number => now.getTime() - hours * 3_600_000;

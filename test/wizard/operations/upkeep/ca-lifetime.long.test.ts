@@ -4,14 +4,14 @@ import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { dayMs } from '#pki';
-import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { fakeTime } from '../../../support/fake-time.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { quorate } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { sized } from '../../../support/size.js';
+import { stopAllMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { fakeTime } from '../../../support/fake-time.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { sized } from '../../../support/size.ts';
 
 /** The larger one is the default lifetime of a CA. */
 const caYears = sized(3, 10);

@@ -1,8 +1,8 @@
 import test, { type ExecutionContext } from 'ava';
 import { everything } from '#cluster';
-import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 
 const megabyte = Buffer.alloc(1024 * 1024, 'x');
 

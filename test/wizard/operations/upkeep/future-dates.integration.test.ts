@@ -1,9 +1,9 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
-import { succeed } from '../../../support/filled-clusters.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { readState, writeState } from '../../../support/state.js';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.ts';
+import { succeed } from '../../../support/filled-clusters.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { readState, writeState } from '../../../support/state.ts';
 
 const inDays = (days: number): Date => new Date(Date.now() + days * 86_400_000);
 

@@ -3,17 +3,17 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { backupStampKey } from '../../../../wizard/members/client/backup-stamp.js';
-import { snapshotName } from '../../../../wizard/members/client/snapshot-save.js';
-import type { HostUpkeepSettings } from '../../../../wizard/members/runtime/host-upkeep.js';
-import { collectEndpointStatus } from '../../../../wizard/operations/health/collect.js';
-import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.js';
-import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { eventually } from '../../../support/wait.js';
+import { backupStampKey } from '../../../../wizard/members/client/backup-stamp.ts';
+import { snapshotName } from '../../../../wizard/members/client/snapshot-save.ts';
+import type { HostUpkeepSettings } from '../../../../wizard/members/runtime/host-upkeep.ts';
+import { collectEndpointStatus } from '../../../../wizard/operations/health/collect.ts';
+import { readInstallation } from '../../../../wizard/operations/upkeep/on-host/installation.ts';
+import { runHostUpkeep } from '../../../../wizard/operations/upkeep/on-host/upkeep.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { eventually } from '../../../support/wait.ts';
 
 const backupsIn = (folder: string): string[] => readdirSync(folder).filter((name) => name.endsWith('.db'));
 

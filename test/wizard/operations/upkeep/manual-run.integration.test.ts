@@ -1,9 +1,9 @@
-import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.js';
-import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane } from '../../../support/tmux.js';
+import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
+import { findRenewalGap } from '../../../../wizard/operations/timer/renewal.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane } from '../../../support/tmux.ts';
 
 requires('tmux').test('upkeep at a terminal does not count as scheduled renewal', async (t) => {
   const { cluster, runOk } = await prepared(t, {});

@@ -1,6 +1,6 @@
 import { rmSync } from 'node:fs';
 import test from 'ava';
-import { prepared } from '../../../support/prepared-cluster.js';
+import { prepared } from '../../../support/prepared-cluster.ts';
 
 test('upkeep fails while a certificate of the plan is missing', async (t) => {
   const { cluster, run, runOk } = await prepared(t, {});

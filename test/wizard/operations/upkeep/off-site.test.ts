@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { copyOffSite } from '../../../../wizard/operations/upkeep/off-site.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { requires } from '../../../support/required-tools.js';
+import { copyOffSite } from '../../../../wizard/operations/upkeep/off-site.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 requires('setsid').test('a failed backup command that leaves a detached process behind times out', async (t) => {
   const dir = temporaryFolder(t);

@@ -1,9 +1,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { ownCommand } from '../../../../wizard/operations/timer/own-command.js';
-import { mainScriptPath } from '../../../../wizard/version.js';
-import { temporaryFolder } from '../../../support/folders.js';
+import { ownCommand } from '../../../../wizard/operations/timer/own-command.ts';
+import { mainScriptPath } from '../../../../wizard/version.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
 
 const scripts = [
   ["pnpm's script for this installation", `# cmd-shim-target=${mainScriptPath}`, true],

@@ -1,22 +1,22 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
-import { portalLink } from '../../../../wizard/operations/portal/contact.js';
-import { scheduleRenewal } from '../../../../wizard/operations/timer/renewal.js';
-import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.js';
-import { confirmJoinedKit, joinCluster } from '../../../../wizard/portal/client/join.js';
-import { runReloadCommand, saveReloadCommand } from '../../../../wizard/portal/client/reload.js';
-import { finishKeyReplacement } from '../../../../wizard/portal/client/replace-key.js';
-import { servePortal } from '../../../../wizard/portal/server/server.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { runHere } from '../../../support/quorate.js';
-import { asRoot } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { createWorld } from '../../access/admission/world.js';
-import { readPlan, signal } from '../../decisions/fixtures.js';
+import { portalLink } from '../../../../wizard/operations/portal/contact.ts';
+import { scheduleRenewal } from '../../../../wizard/operations/timer/renewal.ts';
+import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.ts';
+import { confirmJoinedKit, joinCluster } from '../../../../wizard/portal/client/join.ts';
+import { runReloadCommand, saveReloadCommand } from '../../../../wizard/portal/client/reload.ts';
+import { finishKeyReplacement } from '../../../../wizard/portal/client/replace-key.ts';
+import { servePortal } from '../../../../wizard/portal/server/server.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { asRoot } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { createWorld } from '../../access/admission/world.ts';
+import { readPlan, signal } from '../../decisions/fixtures.ts';
 
 const { test } = asRoot();
 const nobody = 65_534;
@@ -101,7 +101,7 @@ test('a kit in a shared folder gets no script or key that another user has put t
   const reload = `const { runReloadCommand } = await import(process.argv[1]);
     process.setuid(${nobody - 1});
     await runReloadCommand(process.argv[2]);`;
-  const module = new URL('../../../../wizard/portal/client/reload.js', import.meta.url).href;
+  const module = new URL('../../../../wizard/portal/client/reload.ts', import.meta.url).href;
   await t.throwsAsync(execute(process.execPath, ['--input-type=module', '-e', reload, module, folder]), refusal);
 });
 

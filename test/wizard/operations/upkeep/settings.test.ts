@@ -1,8 +1,8 @@
 import test from 'ava';
-import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.js';
-import { backupSettings, defaultPlan } from '../../../../wizard/plan/plan.js';
-import { printPlan } from '../../../../wizard/plan/print.js';
-import { formatPlanFinding } from '../../../../wizard/util/errors/finding.js';
+import { parsePlan, parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { backupSettings, defaultPlan } from '../../../../wizard/plan/plan.ts';
+import { printPlan } from '../../../../wizard/plan/print.ts';
+import { formatPlanFinding } from '../../../../wizard/util/errors/finding.ts';
 
 const withBackups = (backups: object) => parsePlan({ ...defaultPlan, upkeep: { backups } }, 'a plan').plan;
 

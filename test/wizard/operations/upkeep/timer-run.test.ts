@@ -1,5 +1,5 @@
 import test from 'ava';
-import { classifyTimerRun } from '../../../../wizard/operations/timer/last-run.js';
+import { classifyTimerRun } from '../../../../wizard/operations/timer/last-run.ts';
 
 const startedAt = new Date('2026-01-02T03:00:00Z');
 const earlier = { backups: { ranAt: '2026-01-01T03:00:00Z', errors: [] } };

@@ -3,15 +3,15 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { dayMs } from '#pki';
-import { upkeepUnits } from '../../../../templates/upkeep-units.js';
-import { cronLine } from '../../../../wizard/operations/timer/timer.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { quorate } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { readState } from '../../../support/state.js';
+import { upkeepUnits } from '../../../../templates/upkeep-units.ts';
+import { cronLine } from '../../../../wizard/operations/timer/timer.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { quorate } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { readState } from '../../../support/state.ts';
 
 requires('systemd-analyze').test('systemd accepts the units, for any path and interval', async (t) => {
   const folder = temporaryFolder(t);

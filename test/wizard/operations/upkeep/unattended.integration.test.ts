@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';
 import { generateIdentity } from 'age-encryption';
 import test from 'ava';
-import { takeLock } from '../../../../wizard/dir/lock.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
+import { takeLock } from '../../../../wizard/dir/lock.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { main } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
 
 test('without a terminal, upkeep waits for a command that holds DIR, and then reads the plan', async (t) => {
   const { cluster, runOk } = await prepared(t, {});

@@ -1,14 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import test from 'ava';
-import { readManagedCertificates } from '../../../../wizard/certificates/managed.js';
-import { updateCrl } from '../../../../wizard/certificates/revoking.js';
-import { withDirLedger } from '../../../../wizard/dir/authority.js';
-import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.js';
-import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { testWorkspace } from '../../../support/workspace.js';
+import { readManagedCertificates } from '../../../../wizard/certificates/managed.ts';
+import { updateCrl } from '../../../../wizard/certificates/revoking.ts';
+import { withDirLedger } from '../../../../wizard/dir/authority.ts';
+import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.ts';
+import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
 
 const dayMs = 86_400_000;
 

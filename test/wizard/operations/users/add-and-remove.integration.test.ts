@@ -3,13 +3,13 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { unpackKit } from '../../../../wizard/operations/users/kit-archive.js';
-import { asUser, atPort, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually, until } from '../../../support/wait.js';
-import { readPlan } from '../../decisions/fixtures.js';
+import { unpackKit } from '../../../../wizard/operations/users/kit-archive.ts';
+import { asUser, atPort, etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually, until } from '../../../support/wait.ts';
+import { readPlan } from '../../decisions/fixtures.ts';
 
 const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine });

@@ -1,12 +1,12 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { withUser, withUserFields } from '../../../../wizard/plan/edit-text.js';
-import { startStore, storeIn } from '../../../interop/application-stores.js';
-import { startHandMade } from '../../../lifecycle/adopted/hand-made.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { withUser, withUserFields } from '../../../../wizard/plan/edit-text.ts';
+import { startStore, storeIn } from '../../../interop/application-stores.ts';
+import { startHandMade } from '../../../lifecycle/adopted/hand-made.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial } = requires('etcd', 'etcdctl', 'openssl');
 

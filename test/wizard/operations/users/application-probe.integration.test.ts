@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { probeMembers } from '../../../../wizard/access/probes/members.js';
-import { applicationFiles } from '../../../../wizard/artifacts/application-kit.js';
-import { applicationProbe } from '../../../../wizard/operations/users/application-probe.js';
-import { applicationUsersOf } from '../../../../wizard/plan/applications.js';
-import { passedProbe, startStore } from '../../../interop/application-stores.js';
-import { requires } from '../../../support/required-tools.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { readPlan } from '../../decisions/fixtures.js';
+import { probeMembers } from '../../../../wizard/access/probes/members.ts';
+import { applicationFiles } from '../../../../wizard/artifacts/application-kit.ts';
+import { applicationProbe } from '../../../../wizard/operations/users/application-probe.ts';
+import { applicationUsersOf } from '../../../../wizard/plan/applications.ts';
+import { passedProbe, startStore } from '../../../interop/application-stores.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { readPlan } from '../../decisions/fixtures.ts';
 
 const grants = {
   patroni: '--readwrite /own/',

@@ -1,11 +1,11 @@
 import { copyFileSync, existsSync, renameSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withGrants, withUser } from '../../../../wizard/plan/edit-text.js';
-import { testEngine } from '../../../support/engines.js';
-import { asUser, isAllowed } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { requires } from '../../../support/required-tools.js';
+import { withGrants, withUser } from '../../../../wizard/plan/edit-text.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { asUser, isAllowed } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { test } = requires('etcdctl');
 

@@ -1,7 +1,7 @@
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { runOk } from '../../portal/kits.js';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { runOk } from '../../portal/kits.ts';
 
 requires('etcdctl').test('access denied advises a prefix only for requests that a prefix would allow', async (t) => {
   const cluster = await appliedCluster(t);

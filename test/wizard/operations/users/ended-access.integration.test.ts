@@ -1,9 +1,9 @@
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
-import { runOk } from '../../portal/kits.js';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { runOk } from '../../portal/kits.ts';
 
 requires('etcdctl').test(
   'status says that access is still in effect after its end date, and what ends it',

@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { startStore } from '../../../interop/application-stores.js';
-import { bothEngines } from '../../../support/engines.js';
-import { copyOut } from '../../../support/kit-copies.js';
-import { codeBlocks } from '../../../support/markdown.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
+import { startStore } from '../../../interop/application-stores.ts';
+import { bothEngines } from '../../../support/engines.ts';
+import { copyOut } from '../../../support/kit-copies.ts';
+import { codeBlocks } from '../../../support/markdown.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const example =
   codeBlocks(readFileSync('docs/how-to/applications.md', 'utf8'), 'sh').find((block) => block.includes('curl ')) ?? '';

@@ -1,10 +1,10 @@
 import { userInfo } from 'node:os';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { discardData } from '../../../support/filled-clusters.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
-import { fails, jsonOf, runOk } from '../../portal/kits.js';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { discardData } from '../../../support/filled-clusters.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { fails, jsonOf, runOk } from '../../portal/kits.ts';
 
 const { test } = requires('etcdctl');
 

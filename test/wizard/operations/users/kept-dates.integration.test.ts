@@ -3,18 +3,18 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { openCluster } from '../../../../wizard/index.js';
-import { withUser } from '../../../../wizard/plan/edit-text.js';
-import { revisionOf, withRevision } from '../../../../wizard/plan/revision.js';
-import { decide, decisionSchema, readInvitations } from '../../../../wizard/portal/server/admin-decisions.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { main } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { answer, openPane } from '../../../support/tmux.js';
-import { portalHere } from '../../portal/here.js';
-import { fails, runOk } from '../../portal/kits.js';
+import { openCluster } from '../../../../wizard/index.ts';
+import { withUser } from '../../../../wizard/plan/edit-text.ts';
+import { revisionOf, withRevision } from '../../../../wizard/plan/revision.ts';
+import { decide, decisionSchema, readInvitations } from '../../../../wizard/portal/server/admin-decisions.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { main } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { answer, openPane } from '../../../support/tmux.ts';
+import { portalHere } from '../../portal/here.ts';
+import { fails, runOk } from '../../portal/kits.ts';
 
 const { serial: test } = requires('etcdctl', 'tmux');
 

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { checkLoginOfOlderPatroni } from '../../../../wizard/operations/users/application-probe.js';
+import { checkLoginOfOlderPatroni } from '../../../../wizard/operations/users/application-probe.ts';
 
 const disabled = 'etcdserver: authentication is not enabled';
 

@@ -2,13 +2,13 @@
 
 import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bothEngines } from '../../../support/engines.js';
-import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { canWrite, copyKit } from '../../../support/kit-copies.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
+import { bothEngines } from '../../../support/engines.ts';
+import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { canWrite, copyKit } from '../../../support/kit-copies.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { test } = requires('etcd', 'etcdctl', 'unzip');
 

@@ -1,10 +1,10 @@
 import { spawn } from 'node:child_process';
 import type { ExecutionContext } from 'ava';
-import { etcdctlAs, kitFlags } from '../../../support/etcdctl.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
-import { runOk } from '../../portal/kits.js';
+import { etcdctlAs, kitFlags } from '../../../support/etcdctl.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
+import { runOk } from '../../portal/kits.ts';
 
 /**
  * Starts a watch.

@@ -2,7 +2,7 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { relative } from 'node:path';
 import test from 'ava';
-import { appliedCluster } from '../../../support/local-cluster.js';
+import { appliedCluster } from '../../../support/local-cluster.ts';
 
 // Puts itself between the commands and Node's file functions, so its test has to be alone in this process.
 

@@ -2,9 +2,9 @@ import { X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { filesBelow, temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
+import { filesBelow, temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 // Whose key it is: compared when access is given, shown again when it is renewed.
 

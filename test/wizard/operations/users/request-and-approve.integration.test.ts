@@ -3,11 +3,11 @@ import { createPublicKey, X509Certificate } from 'node:crypto';
 import { copyFileSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { etcdctlFor } from '../../../support/etcdctl.js';
-import { filesBelow, temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, type TestCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { etcdctlFor } from '../../../support/etcdctl.ts';
+import { filesBelow, temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const openssl = requires('openssl');
 

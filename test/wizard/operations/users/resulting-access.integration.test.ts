@@ -2,16 +2,16 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
-import { withUser } from '../../../../wizard/plan/edit-text.js';
-import { testEngine } from '../../../support/engines.js';
-import { etcdctlAs } from '../../../support/etcdctl.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { main, runHere } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
-import { openPane } from '../../../support/tmux.js';
-import { fails, jsonOf, runOk } from '../../portal/kits.js';
+import { withUser } from '../../../../wizard/plan/edit-text.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { etcdctlAs } from '../../../support/etcdctl.ts';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { main, runHere } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { openPane } from '../../../support/tmux.ts';
+import { fails, jsonOf, runOk } from '../../portal/kits.ts';
 
 requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and proposes their end date", async (t) => {
   const cluster = await appliedCluster(t);

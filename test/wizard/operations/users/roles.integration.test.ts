@@ -1,11 +1,11 @@
 import { appendFileSync, readFileSync, rmSync } from 'node:fs';
-import { testEngine } from '../../../support/engines.js';
-import { isAllowed } from '../../../support/etcdctl.js';
-import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { inKit } from '../../../support/shell.js';
-import { eventually } from '../../../support/wait.js';
-import { fails, jsonOf, runOk, snapshotOf } from '../../portal/kits.js';
+import { testEngine } from '../../../support/engines.ts';
+import { isAllowed } from '../../../support/etcdctl.ts';
+import { plannedCluster, rootClient, type TestCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { inKit } from '../../../support/shell.ts';
+import { eventually } from '../../../support/wait.ts';
+import { fails, jsonOf, runOk, snapshotOf } from '../../portal/kits.ts';
 
 const engine = testEngine();
 

@@ -1,7 +1,7 @@
 import { EtcdClient } from '#cluster';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
 
 // Needs its own process: it cancels every listing of leases.
 const { leases } = EtcdClient.prototype;

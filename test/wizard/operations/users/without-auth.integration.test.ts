@@ -1,9 +1,9 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
-import { runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
+import { handMadeEtcd } from '../../../support/hand-made-etcd.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
 
 requires('etcd', 'etcdctl', 'openssl').test(
   'on an adopted etcd without auth, commands say that roles and revocations have no effect',

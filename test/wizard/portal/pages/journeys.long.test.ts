@@ -2,11 +2,11 @@
 
 import test, { type ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { maxCodeTries } from '../../../../wizard/access/records/invitations.js';
-import { requires } from '../../../support/required-tools.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { runOk } from '../kits.js';
-import { newPublicKey, requestAccess } from './requests.js';
+import { maxCodeTries } from '../../../../wizard/access/records/invitations.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { runOk } from '../kits.ts';
+import { newPublicKey, requestAccess } from './requests.ts';
 import {
   adminLink,
   checkKit,
@@ -22,7 +22,7 @@ import {
   press,
   recordsOfUser,
   type Scene,
-} from './scene.js';
+} from './scene.ts';
 
 const siteOf = shared(createSite);
 const inBrowser = requires('chromium', 'openssl').serial;

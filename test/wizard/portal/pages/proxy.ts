@@ -6,9 +6,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer, request } from 'node:https';
 import { buffer } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/folders.js';
-import { freePort } from '../../../support/ports.js';
-import { localCertificate } from '../company-ca.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { freePort } from '../../../support/ports.ts';
+import { localCertificate } from '../company-ca.ts';
 
 /** The portal gets two copies of each request for the route, at once. */
 export interface Fault {

@@ -2,13 +2,13 @@
 // user then tries again: the portal gets that request twice too, and the browser gets the later response.
 
 import test from 'ava';
-import { exchangePath } from '../../../../wizard/access/records/exchange.js';
-import { routes } from '../../../../wizard/portal/server/routes.js';
-import { requires } from '../../../support/required-tools.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { type Fault, routeOf } from './proxy.js';
-import { isForPrograms, pageRequests } from './requests.js';
-import { createSite, newName, openScene } from './scene.js';
+import { exchangePath } from '../../../../wizard/access/records/exchange.ts';
+import { routes } from '../../../../wizard/portal/server/routes.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { type Fault, routeOf } from './proxy.ts';
+import { isForPrograms, pageRequests } from './requests.ts';
+import { createSite, newName, openScene } from './scene.ts';
 
 /** Opening a window costs more than most rows do, so they share one. */
 const sharedScene = shared(async (t) => openScene(t, await createSite(t)));

@@ -2,7 +2,7 @@
 
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { runOk } from '../kits.js';
+import { runOk } from '../kits.ts';
 import {
   adminLink,
   callbackAfterSignIn,
@@ -19,7 +19,7 @@ import {
   type Scene,
   signIn,
   signInAsAdmin,
-} from './scene.js';
+} from './scene.ts';
 
 interface Steps {
   /** Causes the request. */

@@ -6,13 +6,13 @@ import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { strFromU8, unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
-import { createAdminLink } from '../../../../wizard/access/records/admin-links.js';
-import { browserPage } from '../../../support/chromium.js';
-import { type PortalHere, portalHere } from '../here.js';
-import { invitationOf } from '../kits.js';
-import type { Invitation } from '../portal.js';
-import { runningProvider, type TestProvider } from '../provider.js';
-import { type FaultyProxy, faultyProxy } from './proxy.js';
+import { createAdminLink } from '../../../../wizard/access/records/admin-links.ts';
+import { browserPage } from '../../../support/chromium.ts';
+import { type PortalHere, portalHere } from '../here.ts';
+import { invitationOf } from '../kits.ts';
+import type { Invitation } from '../portal.ts';
+import { runningProvider, type TestProvider } from '../provider.ts';
+import { type FaultyProxy, faultyProxy } from './proxy.ts';
 
 export interface Site extends PortalHere, Pick<TestProvider, 'directory'> {
   readonly proxy: FaultyProxy;

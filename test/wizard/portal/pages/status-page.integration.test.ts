@@ -1,14 +1,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { buildAccessMatrix } from '../../../../wizard/access/matrix.js';
-import { fromPlanPermission } from '../../../../wizard/members/client/permissions.js';
-import type { StatusReport } from '../../../../wizard/operations/health/report.js';
-import { statusPage } from '../../../../wizard/portal/pages/status-page.js';
-import { offlineOptions } from '../../../support/chromium.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { execute } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
+import { buildAccessMatrix } from '../../../../wizard/access/matrix.ts';
+import { fromPlanPermission } from '../../../../wizard/members/client/permissions.ts';
+import type { StatusReport } from '../../../../wizard/operations/health/report.ts';
+import { statusPage } from '../../../../wizard/portal/pages/status-page.ts';
+import { offlineOptions } from '../../../support/chromium.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { execute } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const now = new Date('2030-06-15T12:00:00Z');
 const dayMs = 86_400_000;

@@ -9,17 +9,17 @@ import type { ExecutionContext } from 'ava';
 import which from 'which';
 import { defaultKeyType } from '#pki';
 import { quoteShell, standaloneEtcdctlLine } from '#templates';
-import { disableAuthCommand } from '../../../../wizard/access/enable-auth.js';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { asRoot } from '../../../support/required-tools.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { inKit } from '../../../support/shell.js';
-import { sized } from '../../../support/size.js';
-import { testWorkspace } from '../../../support/workspace.js';
-import { portalHere } from '../here.js';
-import { invitationOf, joinWith, runOk } from '../kits.js';
-import type { Invitation } from '../portal.js';
+import { disableAuthCommand } from '../../../../wizard/access/enable-auth.ts';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { asRoot } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { inKit } from '../../../support/shell.ts';
+import { sized } from '../../../support/size.ts';
+import { testWorkspace } from '../../../support/workspace.ts';
+import { portalHere } from '../here.ts';
+import { invitationOf, joinWith, runOk } from '../kits.ts';
+import type { Invitation } from '../portal.ts';
 import {
   downloadFromPage,
   giveToUser,
@@ -30,7 +30,7 @@ import {
   type Session,
   type Shell,
   shells,
-} from './machine.js';
+} from './machine.ts';
 
 const conditions = ['another kit loaded', 'etcdctl 3.3', 'no etcdctl'] as const;
 const unixShells = (Object.keys(shells) as Shell[]).filter((shell) => shell !== 'pwsh');

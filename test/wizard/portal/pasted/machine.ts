@@ -9,11 +9,11 @@ import { stripVTControlCharacters } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import which from 'which';
 import { quoteShell } from '#templates';
-import { browserWindow } from '../../../support/chromium.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { main } from '../../../support/quorate.js';
-import type { Invitation } from '../portal.js';
-import { pathWithSchedulers } from '../scheduler-stand-ins.js';
+import { browserWindow } from '../../../support/chromium.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { main } from '../../../support/quorate.ts';
+import type { Invitation } from '../portal.ts';
+import { pathWithSchedulers } from '../scheduler-stand-ins.ts';
 
 const nobody = 65_534;
 

@@ -1,16 +1,16 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import test from 'ava';
-import type { PortalFile } from '../../../../wizard/artifacts/portal.js';
-import { replaceAt, withValue } from '../../../../wizard/plan/yaml-edit.js';
-import { readYamlValue } from '../../../../wizard/plan/yaml-text.js';
-import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.js';
-import { testEngine } from '../../../support/engines.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { startProgram } from '../../../support/programs.js';
-import { main, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { eventually } from '../../../support/wait.js';
+import type { PortalFile } from '../../../../wizard/artifacts/portal.ts';
+import { replaceAt, withValue } from '../../../../wizard/plan/yaml-edit.ts';
+import { readYamlValue } from '../../../../wizard/plan/yaml-text.ts';
+import { userNameFromClaims } from '../../../../wizard/portal/enrolment/sign-in/account.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { startProgram } from '../../../support/programs.ts';
+import { main, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { eventually } from '../../../support/wait.ts';
 import {
   canRenew,
   fails,
@@ -22,9 +22,9 @@ import {
   snapshotOf,
   statusOf,
   writes,
-} from '../kits.js';
-import { runningPortal } from '../portal.js';
-import { runningProvider } from '../provider.js';
+} from '../kits.ts';
+import { runningPortal } from '../portal.ts';
+import { runningProvider } from '../provider.ts';
 
 const engine = testEngine();
 

@@ -2,16 +2,16 @@ import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../support/folders.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { startProgram } from '../../../support/programs.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { eventually } from '../../../support/wait.js';
-import { localCertificate } from '../company-ca.js';
-import { portalHere } from '../here.js';
-import { canRenew, joinWith, shownPin, writes } from '../kits.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { startProgram } from '../../../support/programs.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { eventually } from '../../../support/wait.ts';
+import { localCertificate } from '../company-ca.ts';
+import { portalHere } from '../here.ts';
+import { canRenew, joinWith, shownPin, writes } from '../kits.ts';
 
 const secret = 'a-secret-with-dashes';
 

@@ -7,15 +7,15 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import type { ExecutionContext } from 'ava';
 import { dayMs } from '#pki';
-import { portalLink } from '../../../../wizard/operations/portal/contact.js';
-import { rootClient } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { main, quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { shell } from '../../../support/shell.js';
-import { portalHere } from '../here.js';
-import { canRenew, jsonOf, runOk, signedIn, signInLink, signInPage, writes } from '../kits.js';
-import { type Behaviour, imitatedProvider } from './imitation.js';
+import { portalLink } from '../../../../wizard/operations/portal/contact.ts';
+import { rootClient } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { main, quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shell } from '../../../support/shell.ts';
+import { portalHere } from '../here.ts';
+import { canRenew, jsonOf, runOk, signedIn, signInLink, signInPage, writes } from '../kits.ts';
+import { type Behaviour, imitatedProvider } from './imitation.ts';
 
 const { test } = requires('curl', 'openssl', 'etcdctl');
 

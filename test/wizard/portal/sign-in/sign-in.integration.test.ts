@@ -6,16 +6,16 @@ import { createInterface } from 'node:readline';
 import test, { type ExecutionContext } from 'ava';
 import { unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
-import { Sessions } from '../../../../wizard/portal/sessions.js';
-import { browserPage } from '../../../support/chromium.js';
-import { testEngine } from '../../../support/engines.js';
-import { main, quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { shared } from '../../../support/shared-fixture.js';
-import { inKit } from '../../../support/shell.js';
-import { runningPortal } from '../portal.js';
-import { runningProvider } from '../provider.js';
-import { consentToRenewals, signInAs, signInAtPortal } from './pages.js';
+import { Sessions } from '../../../../wizard/portal/sessions.ts';
+import { browserPage } from '../../../support/chromium.ts';
+import { testEngine } from '../../../support/engines.ts';
+import { main, quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
+import { inKit } from '../../../support/shell.ts';
+import { runningPortal } from '../portal.ts';
+import { runningProvider } from '../provider.ts';
+import { consentToRenewals, signInAs, signInAtPortal } from './pages.ts';
 
 const engine = testEngine();
 

@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { completeCommandLine } from '../../../../wizard/ui/cli/completion/complete.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { main, quorate } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
+import { completeCommandLine } from '../../../../wizard/ui/cli/completion/complete.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { main, quorate } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const names = { users: ['root', 'app'], members: ['m1', 'm2'], roles: ['shop'] };
 

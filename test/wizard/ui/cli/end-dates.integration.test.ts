@@ -4,16 +4,16 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
-import { openCluster } from '../../../../wizard/index.js';
-import { withUserFields } from '../../../../wizard/plan/edit-text.js';
-import { etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { handMadeEtcd } from '../../../support/hand-made-etcd.js';
-import { prepared } from '../../../support/prepared-cluster.js';
-import { execute } from '../../../support/programs.js';
-import { runHere } from '../../../support/quorate.js';
-import { recordPlan } from '../../../support/record.js';
-import { requires } from '../../../support/required-tools.js';
+import { openCluster } from '../../../../wizard/index.ts';
+import { withUserFields } from '../../../../wizard/plan/edit-text.ts';
+import { etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { handMadeEtcd } from '../../../support/hand-made-etcd.ts';
+import { prepared } from '../../../support/prepared-cluster.ts';
+import { execute } from '../../../support/programs.ts';
+import { runHere } from '../../../support/quorate.ts';
+import { recordPlan } from '../../../support/record.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl', 'openssl');
 

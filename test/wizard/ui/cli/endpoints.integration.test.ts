@@ -1,7 +1,7 @@
 import test from 'ava';
-import { commands } from '../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { runHere } from '../../../support/quorate.js';
+import { commands } from '../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 test('commands that only talk to the store work with one endpoint and no DIR', async (t) => {
   const cluster = await appliedCluster(t, { count: 3 });

@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import test from 'ava';
 import { monitoringFiles } from '#templates';
-import { readIsolationReason } from '../../../../wizard/members/runtime/local/member-log.js';
-import { finalError, lastExitReason, meansLostData } from '../../../../wizard/members/runtime/log-patterns.js';
-import { endsBroken } from '../../../support/final-checks/index.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster, plannedCluster } from '../../../support/local-cluster.js';
-import { quorate, runHere, runHint } from '../../../support/quorate.js';
+import { readIsolationReason } from '../../../../wizard/members/runtime/local/member-log.ts';
+import { finalError, lastExitReason, meansLostData } from '../../../../wizard/members/runtime/log-patterns.ts';
+import { endsBroken } from '../../../support/final-checks/index.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster, plannedCluster } from '../../../support/local-cluster.ts';
+import { quorate, runHere, runHint } from '../../../support/quorate.ts';
 
 test('hints of the PKI, the wizard and the store run as printed', async (t) => {
   const cluster = await plannedCluster(t, { dir: join(temporaryFolder(t), "ann's cluster") });

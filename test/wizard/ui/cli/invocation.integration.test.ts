@@ -1,9 +1,9 @@
 import { cpSync, readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import test from 'ava';
-import { temporaryFolder } from '../../../support/folders.js';
-import { appliedCluster } from '../../../support/local-cluster.js';
-import { quorate } from '../../../support/quorate.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { appliedCluster } from '../../../support/local-cluster.ts';
+import { quorate } from '../../../support/quorate.ts';
 
 const { scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
 

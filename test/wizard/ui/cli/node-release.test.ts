@@ -1,5 +1,5 @@
 import test from 'ava';
-import { nodeEndOfLifeWarning } from '../../../../wizard/ui/cli/node-release.js';
+import { nodeEndOfLifeWarning } from '../../../../wizard/ui/cli/node-release.ts';
 
 test('a Node.js gets a warning from its end of life on, if that date is known', (t) => {
   t.is(nodeEndOfLifeWarning('26.1.0', new Date('2029-04-29')), undefined);

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { lstatSync, readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import test from 'ava';
-import { appliedCluster } from '../../../support/local-cluster.js';
+import { appliedCluster } from '../../../support/local-cluster.ts';
 
 test('status --html writes to a file, to stdout, or to a named pipe without replacing it', async (t) => {
   const cluster = await appliedCluster(t);

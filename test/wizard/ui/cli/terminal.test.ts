@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
-import { Terminal } from '../../../../wizard/ui/cli/terminal.js';
+import { Terminal } from '../../../../wizard/ui/cli/terminal.ts';
 
 const rows = [
   ['MEMBER', 'TERM', 'STATE', ''],

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import test from 'ava';
-import { layOutMessage, shortenTimes } from '../../../../wizard/ui/cli/layout.js';
-import { wrapCommand, wrapText } from '../../../../wizard/ui/cli/wrap.js';
+import { layOutMessage, shortenTimes } from '../../../../wizard/ui/cli/layout.ts';
+import { wrapCommand, wrapText } from '../../../../wizard/ui/cli/wrap.ts';
 
 test('long lines break at spaces, and colour codes have no width', (t) => {
   t.is(wrapText('one two three\nfour', 8), 'one two\nthree\nfour');

@@ -1,20 +1,20 @@
 import test from 'ava';
-import { type PortProbe, withFreePorts } from '../../../../wizard/members/runtime/ports.js';
-import { defaultPlan } from '../../../../wizard/plan/plan.js';
-import { runModes } from '../../../../wizard/plan/values.js';
-import { parseMemberLine, printMemberLine } from '../../../../wizard/ui/cli/prompts/member-line.js';
+import { type PortProbe, withFreePorts } from '../../../../wizard/members/runtime/ports.ts';
+import { defaultPlan } from '../../../../wizard/plan/plan.ts';
+import { runModes } from '../../../../wizard/plan/values.ts';
+import { parseMemberLine, printMemberLine } from '../../../../wizard/ui/cli/prompts/member-line.ts';
 import {
   type Answer,
   type Answers,
   backAnswer,
   type Prompter,
   type Question,
-} from '../../../../wizard/ui/cli/prompts/question.js';
-import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.js';
-import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.js';
-import { Interview } from '../../../../wizard/ui/interview/questions/interview.js';
-import { WizardError } from '../../../../wizard/util/errors/errors.js';
-import { environmentWith } from './environment.js';
+} from '../../../../wizard/ui/cli/prompts/question.ts';
+import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
+import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.ts';
+import { Interview } from '../../../../wizard/ui/interview/questions/interview.ts';
+import { WizardError } from '../../../../wizard/util/errors/errors.ts';
+import { environmentWith } from './environment.ts';
 
 const allFree: PortProbe = async () => undefined;
 

@@ -1,12 +1,12 @@
 import test from 'ava';
-import type { Plan } from '../../../../wizard/plan/plan.js';
-import { maxEntries } from '../../../../wizard/ui/cli/prompts/entries.js';
-import { type Answers, backAnswer, type Prompter } from '../../../../wizard/ui/cli/prompts/question.js';
-import { changeSomething } from '../../../../wizard/ui/interview/editor.js';
-import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.js';
-import type { Change } from '../../../../wizard/ui/interview/questions/interview.js';
-import { chosenPasswords, firstAddedUser } from '../../../../wizard/ui/interview/questions/user-groups.js';
-import { afterVisits, type Visit } from './scripted.js';
+import type { Plan } from '../../../../wizard/plan/plan.ts';
+import { maxEntries } from '../../../../wizard/ui/cli/prompts/entries.ts';
+import { type Answers, backAnswer, type Prompter } from '../../../../wizard/ui/cli/prompts/question.ts';
+import { changeSomething } from '../../../../wizard/ui/interview/editor.ts';
+import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
+import type { Change } from '../../../../wizard/ui/interview/questions/interview.ts';
+import { chosenPasswords, firstAddedUser } from '../../../../wizard/ui/interview/questions/user-groups.ts';
+import { afterVisits, type Visit } from './scripted.ts';
 
 /** A line for each role and user, with all their fields. */
 function linesOf({ roles, users }: Plan['access']): readonly string[] {

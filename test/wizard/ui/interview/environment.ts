@@ -1,6 +1,6 @@
-import type { ServerFacts } from '../../../../wizard/members/runtime/ssh/survey.js';
-import { parseServerList } from '../../../../wizard/plan/server-list.js';
-import type { InterviewEnvironment, SetupChecks } from '../../../../wizard/ui/cli/prompts/machine-facts.js';
+import type { ServerFacts } from '../../../../wizard/members/runtime/ssh/survey.ts';
+import { parseServerList } from '../../../../wizard/plan/server-list.ts';
+import type { InterviewEnvironment, SetupChecks } from '../../../../wizard/ui/cli/prompts/machine-facts.ts';
 
 /** What servers report whose addresses are 10.0.0.1, 10.0.0.2 and so on. Those typed as 203.0.113.N are behind NAT. */
 export const factsOf = (text: string): readonly ServerFacts[] =>

@@ -1,14 +1,14 @@
 import test from 'ava';
-import { parsePlanText } from '../../../../wizard/plan/parse.js';
-import { defaultPlan } from '../../../../wizard/plan/plan.js';
-import { printPlan } from '../../../../wizard/plan/print.js';
-import { runModes } from '../../../../wizard/plan/values.js';
-import type { Answer, Question, TextQuestion } from '../../../../wizard/ui/cli/prompts/question.js';
-import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.js';
-import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.js';
-import { otherSetups } from '../../../../wizard/ui/interview/questions/other-setups.js';
-import { taskGroups } from '../../../../wizard/ui/interview/questions/tasks.js';
-import { environmentWith } from './environment.js';
+import { parsePlanText } from '../../../../wizard/plan/parse.ts';
+import { defaultPlan } from '../../../../wizard/plan/plan.ts';
+import { printPlan } from '../../../../wizard/plan/print.ts';
+import { runModes } from '../../../../wizard/plan/values.ts';
+import type { Answer, Question, TextQuestion } from '../../../../wizard/ui/cli/prompts/question.ts';
+import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
+import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.ts';
+import { otherSetups } from '../../../../wizard/ui/interview/questions/other-setups.ts';
+import { taskGroups } from '../../../../wizard/ui/interview/questions/tasks.ts';
+import { environmentWith } from './environment.ts';
 
 // Every prompt, with what a person would not type: refused there with a reason, or harmless in all that is made of it.
 

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { memberNames, parseServerList } from '../../../../wizard/plan/server-list.js';
-import { installerLines } from '../../../../wizard/ui/interview/installer-lines.js';
-import { findSharedHosts } from '../../../../wizard/ui/interview/shared-hosts.js';
+import { memberNames, parseServerList } from '../../../../wizard/plan/server-list.ts';
+import { installerLines } from '../../../../wizard/ui/interview/installer-lines.ts';
+import { findSharedHosts } from '../../../../wizard/ui/interview/shared-hosts.ts';
 
 for (const [text, expected] of [
   ['10.0.0.1\tetcd1\n10.0.0.2 etcd2\n10.0.0.3 etcd3', 'etcd1=10.0.0.1 etcd2=10.0.0.2 etcd3=10.0.0.3'],

@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { chownSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { acceptEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { execute } from '../../../support/programs.js';
-import { main } from '../../../support/quorate.js';
-import { asRoot } from '../../../support/required-tools.js';
+import { acceptEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { execute } from '../../../support/programs.ts';
+import { main } from '../../../support/quorate.ts';
+import { asRoot } from '../../../support/required-tools.ts';
 
 /** A network namespace with one user, who is not root and can't become it. */
 interface Machine {

@@ -1,7 +1,7 @@
 import test from 'ava';
-import { sendKitsHint } from '../../../../wizard/ui/cli/commands/kit-notes.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { runHere } from '../../../support/quorate.js';
+import { sendKitsHint } from '../../../../wizard/ui/cli/commands/kit-notes.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { runHere } from '../../../support/quorate.ts';
 
 const users = Array.from({ length: 25 }, (_, at) => ({ name: `u${at}` }));
 

@@ -1,9 +1,9 @@
 import test from 'ava';
-import { endDateQuestion, namesQuestion } from '../../../../wizard/ui/cli/prompts/new-users.js';
-import { permissionQuestions } from '../../../../wizard/ui/cli/prompts/permission-questions.js';
-import type { Question } from '../../../../wizard/ui/cli/prompts/question.js';
-import { findingText } from '../../../../wizard/ui/cli/prompts/screen-reader.js';
-import { samplePlan } from '../../../support/plans.js';
+import { endDateQuestion, namesQuestion } from '../../../../wizard/ui/cli/prompts/new-users.ts';
+import { permissionQuestions } from '../../../../wizard/ui/cli/prompts/permission-questions.ts';
+import type { Question } from '../../../../wizard/ui/cli/prompts/question.ts';
+import { findingText } from '../../../../wizard/ui/cli/prompts/screen-reader.ts';
+import { samplePlan } from '../../../support/plans.ts';
 
 const names = namesQuestion('users', () => samplePlan('etcd', 'systemd', 1));
 const [prefixes] = permissionQuestions({ access: 'read' }, { id: 'role', firstId: 'access' });

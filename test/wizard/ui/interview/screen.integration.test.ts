@@ -1,9 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../support/folders.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { answer, choose, chooseToChange, openPane } from '../../../support/tmux.js';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { answer, choose, chooseToChange, openPane } from '../../../support/tmux.ts';
 
 const numbered = (count: number, nameOf: (number: number) => string): string =>
   Array.from({ length: count }, (_, at) => nameOf(at + 1)).join(' ');

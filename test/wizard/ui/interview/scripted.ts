@@ -1,8 +1,8 @@
 import assert from 'node:assert';
-import { type Answers, backAnswer, type Prompter, type Question } from '../../../../wizard/ui/cli/prompts/question.js';
-import { addUsers, changeSomething } from '../../../../wizard/ui/interview/editor.js';
-import { Interview, type InterviewState } from '../../../../wizard/ui/interview/questions/interview.js';
-import { environmentWith } from './environment.js';
+import { type Answers, backAnswer, type Prompter, type Question } from '../../../../wizard/ui/cli/prompts/question.ts';
+import { addUsers, changeSomething } from '../../../../wizard/ui/interview/editor.ts';
+import { Interview, type InterviewState } from '../../../../wizard/ui/interview/questions/interview.ts';
+import { environmentWith } from './environment.ts';
 
 /** What a user types, or the beginning of the label that they select. An empty reply is Enter, and `<` goes back. */
 export type Replies = readonly string[];

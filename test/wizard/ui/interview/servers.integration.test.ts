@@ -1,17 +1,17 @@
 import test from 'ava';
-import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.js';
-import type { Plan } from '../../../../wizard/plan/plan.js';
-import { chooseAddresses } from '../../../../wizard/plan/server-addresses.js';
-import { parseServerList } from '../../../../wizard/plan/server-list.js';
-import type { SetupChecks } from '../../../../wizard/ui/cli/prompts/machine-facts.js';
-import type { Answer, Answers } from '../../../../wizard/ui/cli/prompts/question.js';
-import { planFromAnswers, serversText } from '../../../../wizard/ui/interview/questions/answers.js';
-import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.js';
-import { nodeChoices } from '../../../../wizard/ui/interview/questions/engine-source.js';
-import { installersFromAnswers } from '../../../../wizard/ui/interview/questions/installer-questions.js';
-import { Interview } from '../../../../wizard/ui/interview/questions/interview.js';
-import { WizardError } from '../../../../wizard/util/errors/errors.js';
-import { environmentWith, factsOf } from './environment.js';
+import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.ts';
+import type { Plan } from '../../../../wizard/plan/plan.ts';
+import { chooseAddresses } from '../../../../wizard/plan/server-addresses.ts';
+import { parseServerList } from '../../../../wizard/plan/server-list.ts';
+import type { SetupChecks } from '../../../../wizard/ui/cli/prompts/machine-facts.ts';
+import type { Answer, Answers } from '../../../../wizard/ui/cli/prompts/question.ts';
+import { planFromAnswers, serversText } from '../../../../wizard/ui/interview/questions/answers.ts';
+import { nextQuestion } from '../../../../wizard/ui/interview/questions/catalogue.ts';
+import { nodeChoices } from '../../../../wizard/ui/interview/questions/engine-source.ts';
+import { installersFromAnswers } from '../../../../wizard/ui/interview/questions/installer-questions.ts';
+import { Interview } from '../../../../wizard/ui/interview/questions/interview.ts';
+import { WizardError } from '../../../../wizard/util/errors/errors.ts';
+import { environmentWith, factsOf } from './environment.ts';
 
 for (const [typed, destinations, ssh = {}] of [
   ['ubuntu@10.0.0.1,10.0.0.2 ,\tdb_3\n', ['ubuntu@10.0.0.1', '10.0.0.2', 'db_3']],

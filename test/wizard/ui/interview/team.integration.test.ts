@@ -1,15 +1,15 @@
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import type { EngineName } from '../../../../wizard/plan/plan.js';
-import { isAllowed } from '../../../support/etcdctl.js';
-import { confirmFlawedEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { checkAndStopAtEnd } from '../../../support/local-cluster.js';
-import { freePort } from '../../../support/ports.js';
-import { main } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { answer, choose, openPane, type Pane } from '../../../support/tmux.js';
+import type { EngineName } from '../../../../wizard/plan/plan.ts';
+import { isAllowed } from '../../../support/etcdctl.ts';
+import { confirmFlawedEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { checkAndStopAtEnd } from '../../../support/local-cluster.ts';
+import { freePort } from '../../../support/ports.ts';
+import { main } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { answer, choose, openPane, type Pane } from '../../../support/tmux.ts';
 
 /** A question, with the text to type or the label to select. */
 type Step = readonly [question: string, reply: string | { readonly label: string }];

@@ -1,11 +1,11 @@
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { plannedCluster } from '../../../support/local-cluster.js';
-import { freePorts } from '../../../support/ports.js';
-import { main, quorate } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { film, withoutChances } from '../../../support/screens.js';
-import { answer, choose, openPane, type Pane, reply, select } from '../../../support/tmux.js';
+import { plannedCluster } from '../../../support/local-cluster.ts';
+import { freePorts } from '../../../support/ports.ts';
+import { main, quorate } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { film, withoutChances } from '../../../support/screens.ts';
+import { answer, choose, openPane, type Pane, reply, select } from '../../../support/tmux.ts';
 
 const terminal = requires('tmux');
 

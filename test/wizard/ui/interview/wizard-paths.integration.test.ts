@@ -6,12 +6,12 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
-import { acceptEtcd } from '../../../support/flawed-etcd.js';
-import { temporaryFolder } from '../../../support/folders.js';
-import { main, quorate, runHere } from '../../../support/quorate.js';
-import { requires } from '../../../support/required-tools.js';
-import { film } from '../../../support/screens.js';
-import { answer, choose, chooseToChange, openPane, reply, select } from '../../../support/tmux.js';
+import { acceptEtcd } from '../../../support/flawed-etcd.ts';
+import { temporaryFolder } from '../../../support/folders.ts';
+import { main, quorate, runHere } from '../../../support/quorate.ts';
+import { requires } from '../../../support/required-tools.ts';
+import { film } from '../../../support/screens.ts';
+import { answer, choose, chooseToChange, openPane, reply, select } from '../../../support/tmux.ts';
 
 const terminal = requires('tmux');
 

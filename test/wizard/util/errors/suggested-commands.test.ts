@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Argument, type Expression, type KeyValueProperty, parseSync, type TemplateElement } from '@swc/core';
 import test from 'ava';
-import { commands } from '../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { globalOptions } from '../../../../wizard/ui/cli/command.js';
+import { commands } from '../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { globalOptions } from '../../../../wizard/ui/cli/command.ts';
 
 const commandsWithoutDir = ['serve', 'join', 'program', 'completion', 'version', 'user request'];
 

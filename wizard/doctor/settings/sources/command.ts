@@ -1,10 +1,10 @@
 // Finds etcd in a command line, behind shells, `env`, `docker run` and the like.
 
 import { basename } from 'node:path';
-import { doctorWarningFinding } from '../../finding.js';
-import { isResolved, unresolvedMarker } from '../values.js';
-import { type Container, enterContainer, mayRunMember, parseDockerRun, parseMount } from './container.js';
-import type { SourceFile, SourceFiles } from './files.js';
+import { doctorWarningFinding } from '../../finding.ts';
+import { isResolved, unresolvedMarker } from '../values.ts';
+import { type Container, enterContainer, mayRunMember, parseDockerRun, parseMount } from './container.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
 import {
   type LaunchContext,
   type LaunchedProgram,
@@ -12,8 +12,8 @@ import {
   parseAssignment,
   withUnresolvedInput,
   withVariables,
-} from './launch.js';
-import { ShellInterpreter } from './shell.js';
+} from './launch.ts';
+import { ShellInterpreter } from './shell.ts';
 
 const maxDepth = 8;
 

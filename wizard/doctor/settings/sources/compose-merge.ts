@@ -3,11 +3,11 @@
 import { basename, dirname, join, resolve } from 'node:path';
 import { type Document, isNode, isScalar, visit } from 'yaml';
 import { pathExists } from '#pki';
-import { asRecord, valueAt } from '../../../util/input.js';
-import { doctorWarningFinding } from '../../finding.js';
-import type { SourceFile, SourceFiles } from './files.js';
-import { type Environment, parseAssignment, type YamlMapping } from './launch.js';
-import { asStringList, readYamlDocuments } from './yaml.js';
+import { asRecord, valueAt } from '../../../util/input.ts';
+import { doctorWarningFinding } from '../../finding.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
+import { type Environment, parseAssignment, type YamlMapping } from './launch.ts';
+import { asStringList, readYamlDocuments } from './yaml.ts';
 
 export interface ComposeService {
   readonly where: string;

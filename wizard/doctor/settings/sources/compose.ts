@@ -2,12 +2,12 @@
 
 import { dirname, isAbsolute, join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { asRecord } from '../../../util/input.js';
-import { limitValueLength, unresolvedMarker } from '../values.js';
-import { findLaunchesInContainer } from './command.js';
-import { readComposeServices } from './compose-merge.js';
-import { type Mount, parseMount } from './container.js';
-import type { SourceFile, SourceFiles } from './files.js';
+import { asRecord } from '../../../util/input.ts';
+import { limitValueLength, unresolvedMarker } from '../values.ts';
+import { findLaunchesInContainer } from './command.ts';
+import { readComposeServices } from './compose-merge.ts';
+import { type Mount, parseMount } from './container.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
 import {
   type Environment,
   type LaunchContext,
@@ -15,9 +15,9 @@ import {
   withUnresolvedInput,
   withVariables,
   type YamlMapping,
-} from './launch.js';
-import { splitCommand } from './shell-words.js';
-import { asStringList } from './yaml.js';
+} from './launch.ts';
+import { splitCommand } from './shell-words.ts';
+import { asStringList } from './yaml.ts';
 
 const variablesOf = (text: string): Environment =>
   new Map(Object.entries(parseEnv(text)).map(([name, value]) => [name, String(value)]));

@@ -1,9 +1,9 @@
 // Models the entry points of etcd images, and the options of `docker run`.
 
 import { isAbsolute, join, posix } from 'node:path';
-import type { EtcdVersion } from '../../../members/engine/etcd-flags.js';
-import { isResolved } from '../values.js';
-import { type LaunchContext, withUnresolvedInput } from './launch.js';
+import type { EtcdVersion } from '../../../members/engine/etcd-flags.ts';
+import { isResolved } from '../values.ts';
+import { type LaunchContext, withUnresolvedInput } from './launch.ts';
 
 export interface Mount {
   /** In the container. */

@@ -4,11 +4,11 @@ import { stat } from 'node:fs/promises';
 import { basename, resolve } from 'node:path';
 import { decodeText, hasUtf16Bom, PkiError, readBytes } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../../../util/errors/errors.js';
-import { type DoctorFinding, doctorSkippedFinding } from '../../finding.js';
-import { markTemplateValues } from '../values.js';
-import { detectSourceFormat, type SourceFormat, sourceFormats } from './format.js';
-import type { LaunchContext } from './launch.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { type DoctorFinding, doctorSkippedFinding } from '../../finding.ts';
+import { markTemplateValues } from '../values.ts';
+import { detectSourceFormat, type SourceFormat, sourceFormats } from './format.ts';
+import type { LaunchContext } from './launch.ts';
 
 export interface SourceFile {
   /** For messages. */

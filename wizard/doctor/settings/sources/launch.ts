@@ -1,6 +1,6 @@
-import type { EtcdVersion } from '../../../members/engine/etcd-flags.js';
-import type { asRecord } from '../../../util/input.js';
-import type { UnitAccount } from './unit-account.js';
+import type { EtcdVersion } from '../../../members/engine/etcd-flags.ts';
+import type { asRecord } from '../../../util/input.ts';
+import type { UnitAccount } from './unit-account.ts';
 
 export type YamlMapping = ReturnType<typeof asRecord>;
 

@@ -1,9 +1,9 @@
 // Reads the containers of Kubernetes manifests: pods, and workloads with a pod template.
 
-import { asRecord, valueAt } from '../../../util/input.js';
-import { limitValueLength, unresolvedMarker } from '../values.js';
-import { findLaunchesInContainer } from './command.js';
-import type { SourceFile, SourceFiles } from './files.js';
+import { asRecord, valueAt } from '../../../util/input.ts';
+import { limitValueLength, unresolvedMarker } from '../values.ts';
+import { findLaunchesInContainer } from './command.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
 import {
   type Environment,
   type LaunchContext,
@@ -12,8 +12,8 @@ import {
   withUnresolvedInput,
   withVariables,
   type YamlMapping,
-} from './launch.js';
-import { asMappingList, asStringList, readYamlDocuments } from './yaml.js';
+} from './launch.ts';
+import { asMappingList, asStringList, readYamlDocuments } from './yaml.ts';
 
 /** `$(NAME)` stays as it is if the variable is not set, unless a source of variables could not be read. */
 const expand = (text: string, { environment, gaps }: Pick<LaunchContext, 'environment' | 'gaps'>): string =>

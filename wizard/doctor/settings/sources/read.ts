@@ -1,14 +1,14 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
-import { quorateOnlyFlags } from '../../../members/engine/etcd-flags.js';
-import { parseEnvironmentFile } from '../../../util/systemd-syntax.js';
-import { findLaunchesInScript } from './command.js';
-import { findLaunchesInCompose } from './compose.js';
-import type { SourceFile, SourceFiles } from './files.js';
-import type { SourceFormat } from './format.js';
-import { type LaunchContext, type ProcessLaunch, withUnresolvedInput, withVariables } from './launch.js';
-import { findLaunchesInManifest } from './manifest.js';
-import { findLaunchesInUnit, readEnvironmentFile } from './unit.js';
+import { quorateOnlyFlags } from '../../../members/engine/etcd-flags.ts';
+import { parseEnvironmentFile } from '../../../util/systemd-syntax.ts';
+import { findLaunchesInScript } from './command.ts';
+import { findLaunchesInCompose } from './compose.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
+import type { SourceFormat } from './format.ts';
+import { type LaunchContext, type ProcessLaunch, withUnresolvedInput, withVariables } from './launch.ts';
+import { findLaunchesInManifest } from './manifest.ts';
+import { findLaunchesInUnit, readEnvironmentFile } from './unit.ts';
 
 const contextOf = ({ name, path, gaps }: SourceFile): LaunchContext => ({
   where: name,

@@ -1,7 +1,7 @@
 // Expands the words of a shell script, without running anything.
 
 import { parse, type Word, type WordPart } from 'unbash';
-import { limitValueLength, unresolvedMarker } from '../values.js';
+import { limitValueLength, unresolvedMarker } from '../values.ts';
 
 /** The value of a variable; undefined if the script does not set it. */
 export type VariableLookup = (name: string) => string | undefined;

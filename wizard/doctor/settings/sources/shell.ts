@@ -2,10 +2,10 @@
 
 import { basename } from 'node:path';
 import { type Assignment, type Command, parse, type SyntaxNode } from 'unbash';
-import { limitValueLength, unresolvedMarker } from '../values.js';
-import type { SourceFiles } from './files.js';
-import { type LaunchContext, type ProcessLaunch, parseAssignment } from './launch.js';
-import { expandParts, expandText, expandWord, type VariableLookup, wordBreak } from './shell-words.js';
+import { limitValueLength, unresolvedMarker } from '../values.ts';
+import type { SourceFiles } from './files.ts';
+import { type LaunchContext, type ProcessLaunch, parseAssignment } from './launch.ts';
+import { expandParts, expandText, expandWord, type VariableLookup, wordBreak } from './shell-words.ts';
 
 type RunCommand = (words: readonly string[], context: LaunchContext) => Promise<ProcessLaunch[]>;
 

@@ -2,20 +2,20 @@
 
 import { readdir } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
-import { isReadDenied } from '../../../util/file-access.js';
-import { parseEnvironmentFile, splitWords, unitLines } from '../../../util/systemd-syntax.js';
-import { doctorErrorFinding, doctorWarningFinding } from '../../finding.js';
-import { isResolved, placeholderMarker, unresolvedMarker } from '../values.js';
-import { findLaunchesInCommand } from './command.js';
-import type { SourceFile, SourceFiles } from './files.js';
+import { isReadDenied } from '../../../util/file-access.ts';
+import { parseEnvironmentFile, splitWords, unitLines } from '../../../util/systemd-syntax.ts';
+import { doctorErrorFinding, doctorWarningFinding } from '../../finding.ts';
+import { isResolved, placeholderMarker, unresolvedMarker } from '../values.ts';
+import { findLaunchesInCommand } from './command.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
 import {
   type LaunchContext,
   type ProcessLaunch,
   parseAssignment,
   withUnresolvedInput,
   withVariables,
-} from './launch.js';
-import { readUnitAccount } from './unit-account.js';
+} from './launch.ts';
+import { readUnitAccount } from './unit-account.ts';
 
 /** Where systemd looks for units, the lowest priority first. */
 const unitFolders = ['/lib/systemd/system', '/usr/lib/systemd/system', '/run/systemd/system', '/etc/systemd/system'];

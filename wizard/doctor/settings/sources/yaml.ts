@@ -1,8 +1,8 @@
 import { type Document, parseAllDocuments, type Tags } from 'yaml';
-import { asRecord } from '../../../util/input.js';
-import { type DoctorCode, doctorErrorFinding } from '../../finding.js';
-import type { SourceFile, SourceFiles } from './files.js';
-import type { YamlMapping } from './launch.js';
+import { asRecord } from '../../../util/input.ts';
+import { type DoctorCode, doctorErrorFinding } from '../../finding.ts';
+import type { SourceFile, SourceFiles } from './files.ts';
+import type { YamlMapping } from './launch.ts';
 
 /** Allows anchors in handwritten files, but no expansion attack. */
 const maxAliasCount = 200;

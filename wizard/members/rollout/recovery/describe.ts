@@ -1,10 +1,10 @@
 // A recovery as text.
 
-import { command } from '../../../util/errors/hints.js';
-import { pluralize } from '../../../util/format.js';
-import { stepTexts } from '../describe.js';
-import { possibleLoss } from './loss.js';
-import { type DataSource, namesOf, type ObservedCluster, type Recovery, type RecoveryStep } from './model.js';
+import { command } from '../../../util/errors/hints.ts';
+import { pluralize } from '../../../util/format.ts';
+import { stepTexts } from '../describe.ts';
+import { possibleLoss } from './loss.ts';
+import { type DataSource, namesOf, type ObservedCluster, type Recovery, type RecoveryStep } from './model.ts';
 
 const texts: Readonly<Record<RecoveryStep['kind'], string>> = {
   'record-addresses': 'write the address to the plan',

@@ -1,6 +1,6 @@
 // What keeps a recovery from going ahead. Each guard returns undefined if it has no objection. Pure.
 
-import { quorumSize } from '../../../plan/plan.js';
+import { quorumSize } from '../../../plan/plan.ts';
 import {
   findListed,
   type MemberState,
@@ -10,8 +10,8 @@ import {
   refusal,
   type StoredData,
   votersOf,
-} from './model.js';
-import { isReachable, leavesHost, type Situation } from './steps.js';
+} from './model.ts';
+import { isReachable, leavesHost, type Situation } from './steps.ts';
 
 type Members = readonly MemberState[];
 

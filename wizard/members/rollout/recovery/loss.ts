@@ -1,4 +1,4 @@
-import type { DataSource, RecoveryStep } from './model.js';
+import type { DataSource, RecoveryStep } from './model.ts';
 
 /** Which acknowledged writes may be gone afterwards. A source stands for all writes that it lacks. */
 export type Loss =

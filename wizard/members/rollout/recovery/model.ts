@@ -1,8 +1,8 @@
 // What a recovery observes, what the operator chooses, and what the planner decides.
 
 import type { LastEntry } from '#cluster/snapshots';
-import { findEntry } from '../../client/member-match.js';
-import type { DataFacts } from '../../runtime/data-facts.js';
+import { findEntry } from '../../client/member-match.ts';
+import type { DataFacts } from '../../runtime/data-facts.ts';
 
 /** An entry of a cluster's member list. */
 export interface ListedMember {

@@ -9,10 +9,10 @@ import {
   type RecoveryDecision,
   recovery,
   refusal,
-} from './model.js';
-import { type Situation, stepsFor } from './steps.js';
-import { planForUnmanaged, planWithQuorum } from './with-quorum.js';
-import { planRestore, planWithoutQuorum } from './without-quorum.js';
+} from './model.ts';
+import { type Situation, stepsFor } from './steps.ts';
+import { planForUnmanaged, planWithQuorum } from './with-quorum.ts';
+import { planRestore, planWithoutQuorum } from './without-quorum.ts';
 
 /** The voters that serve the cluster, and that the operator has not given up. */
 const keptVoters = ({ members, named }: Situation, cluster: LiveCluster): readonly string[] =>

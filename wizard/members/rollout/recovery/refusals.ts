@@ -1,7 +1,7 @@
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Hint, NextStep } from '../../../util/errors/hints.js';
-import { memberLines } from './describe.js';
-import type { ObservedCluster, Refusal } from './model.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Hint, NextStep } from '../../../util/errors/hints.ts';
+import { memberLines } from './describe.ts';
+import type { ObservedCluster, Refusal } from './model.ts';
 
 /** Sorted, because a cluster lists its members by ID. */
 const listOf = (names: readonly string[]): string => names.toSorted().join(', ');

@@ -15,7 +15,7 @@ import {
   type RecoveryChoices,
   type RecoveryStep,
   strayEntries,
-} from './model.js';
+} from './model.ts';
 
 export interface Situation extends ObservedCluster, RecoveryChoices {}
 

@@ -1,7 +1,7 @@
 // The repairs of a cluster that serves. Pure.
 
-import { quorumSize } from '../../../plan/plan.js';
-import { refuseAny, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts, refuseUnusableDisks } from './guards.js';
+import { quorumSize } from '../../../plan/plan.ts';
+import { refuseAny, refuseSplitBrain, refuseToDiscard, refuseUndecidedHosts, refuseUnusableDisks } from './guards.ts';
 import {
   findListed,
   type LiveCluster,
@@ -14,8 +14,8 @@ import {
   type ServingMember,
   strayEntries,
   votersOf,
-} from './model.js';
-import { copySteps, replaceSteps, type Situation, startSteps, stepsFor } from './steps.js';
+} from './model.ts';
+import { copySteps, replaceSteps, type Situation, startSteps, stepsFor } from './steps.ts';
 
 type Members = readonly MemberState[];
 

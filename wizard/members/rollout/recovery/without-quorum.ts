@@ -1,7 +1,7 @@
 // The repairs of a cluster that does not serve: a restart if a majority has its data, else a rebuild from the most
 // recent data, else a restore. Pure.
 
-import { quorumSize } from '../../../plan/plan.js';
+import { quorumSize } from '../../../plan/plan.ts';
 import {
   hasFiles,
   hasWrites,
@@ -12,7 +12,7 @@ import {
   refuseUnusableDisks,
   requireData,
   storedData,
-} from './guards.js';
+} from './guards.ts';
 import {
   compareLogs,
   findListed,
@@ -24,8 +24,8 @@ import {
   refusal,
   type StoredData,
   votersOf,
-} from './model.js';
-import { copySteps, rebuildSteps, restoreSteps, type Situation, startSteps } from './steps.js';
+} from './model.ts';
+import { copySteps, rebuildSteps, restoreSteps, type Situation, startSteps } from './steps.ts';
 
 type Members = readonly MemberState[];
 

@@ -3,12 +3,12 @@
 import { posix } from 'node:path';
 import { parse } from 'yaml';
 import * as z from 'zod';
-import { isIpAddress } from '../../../plan/address.js';
-import { type Member, type Plan, peerHostOf, peerUrl } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { manualPath } from '../../../version.js';
+import { isIpAddress } from '../../../plan/address.ts';
+import { type Member, type Plan, peerHostOf, peerUrl } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { manualPath } from '../../../version.ts';
 
 const containerSchema = z.object({
   name: z.string(),

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { authorityFiles } from '#pki';
-import { pkiFolder } from '../../../dir/layout.js';
-import type { Plan } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { podRestartStep } from '../hints.js';
-import type { Runtime, RuntimeTexts } from '../runtime.js';
-import { unmanagedRuntime } from '../unmanaged.js';
+import { pkiFolder } from '../../../dir/layout.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { podRestartStep } from '../hints.ts';
+import type { Runtime, RuntimeTexts } from '../runtime.ts';
+import { unmanagedRuntime } from '../unmanaged.ts';
 
 const otherTool = 'the tool that runs the members';
 
@@ -52,7 +52,7 @@ export function externalRuntime(plan: Plan): Runtime {
       ...driver,
       ...(kubeadm && {
         openRollout: async (session, request) =>
-          new (await import('./kubeadm-driver.js')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
+          new (await import('./kubeadm-driver.ts')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
       }),
       requireOwnMembers(action) {
         throw usageError(

@@ -1,6 +1,6 @@
-import { isFilesOnly, type Plan } from '../../../plan/plan.js';
-import { currentSshPool } from '../ssh/ssh-pool.js';
-import { isDeployed } from './deployed.js';
+import { isFilesOnly, type Plan } from '../../../plan/plan.ts';
+import { currentSshPool } from '../ssh/ssh-pool.ts';
+import { isDeployed } from './deployed.ts';
 
 /**
  * Lets this command reach the members through `kubectl port-forward` or an SSH tunnel if it can't reach them directly.

@@ -1,13 +1,13 @@
 // Which files differ on a host, and what kind of change each one is. Pure.
 
 import { basename } from 'node:path';
-import { memberFiles, portalFiles, upkeepFiles } from '../../../dir/layout.js';
-import type { Member } from '../../../plan/plan.js';
-import type { Engine } from '../../engine/engine.js';
-import { type ChangeScope, type FileChange, missingFile } from '../driver.js';
-import type { HostLayout } from '../host-layout.js';
-import { stripComments, stripInitialCluster } from '../settings-text.js';
-import { type FileContents, sha256 } from './tree.js';
+import { memberFiles, portalFiles, upkeepFiles } from '../../../dir/layout.ts';
+import type { Member } from '../../../plan/plan.ts';
+import type { Engine } from '../../engine/engine.ts';
+import { type ChangeScope, type FileChange, missingFile } from '../driver.ts';
+import type { HostLayout } from '../host-layout.ts';
+import { stripComments, stripInitialCluster } from '../settings-text.ts';
+import { type FileContents, sha256 } from './tree.ts';
 
 /** Removes `signIn.roles` and `signIn.blocked` from portal.json, and the member list. */
 function stripGroupRoles(text: string): string {

@@ -1,8 +1,8 @@
 // Expresses host requirements as data, and evaluates them against a host's report, whose lines are `KEY VALUE`.
 // templates/host/requirements.sh implements the same evaluation for installers.
 
-import type { Finding } from '../../../util/errors/finding.js';
-import { readFactLines } from '../ssh/fact-lines.js';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { readFactLines } from '../ssh/fact-lines.ts';
 
 /** A test of one key in a host's report. It holds if any of the key's values passes or, if negated, if none does. */
 export interface Condition {

@@ -8,18 +8,18 @@ import {
   readCrlSummary,
   readOwnedAuthorities,
   serialsNotRevokedInDir,
-} from '../../../dir/authority-history.js';
-import { crlFileName } from '../../../dir/layout.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { newFingerprintHint, pullHint } from '../hints.js';
-import { findViolations } from './conditions.js';
-import type { Installation } from './installation.js';
-import { currentLineage } from './lineage.js';
-import { type OwnerRequirement, ownerRequirements, plainSerial } from './owner-requirements.js';
+} from '../../../dir/authority-history.ts';
+import { crlFileName } from '../../../dir/layout.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { newFingerprintHint, pullHint } from '../hints.ts';
+import { findViolations } from './conditions.ts';
+import type { Installation } from './installation.ts';
+import { currentLineage } from './lineage.ts';
+import { type OwnerRequirement, ownerRequirements, plainSerial } from './owner-requirements.ts';
 
 export interface InspectedHost {
   readonly member: Member;

@@ -2,16 +2,16 @@
 
 import { basename } from 'node:path';
 import * as z from 'zod';
-import { portalFiles } from '../../../dir/layout.js';
-import { digestOnlyHostRecord } from '../../../dir/migrations/host-records.js';
-import { StateSection } from '../../../dir/state.js';
-import type { Member } from '../../../plan/plan.js';
-import { hostCrlPath } from '../host-layout.js';
-import type { PendingChange } from '../runtime.js';
-import { stripInitialCluster } from '../settings-text.js';
-import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.js';
-import { readLineage, writeLineage } from './lineage.js';
-import { type DeploymentContext, hostFiles, sha256 } from './tree.js';
+import { portalFiles } from '../../../dir/layout.ts';
+import { digestOnlyHostRecord } from '../../../dir/migrations/host-records.ts';
+import { StateSection } from '../../../dir/state.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { hostCrlPath } from '../host-layout.ts';
+import type { PendingChange } from '../runtime.ts';
+import { stripInitialCluster } from '../settings-text.ts';
+import { backupRecipientsIn, isCertificateFile, isInitialAccessFile } from './changes.ts';
+import { readLineage, writeLineage } from './lineage.ts';
+import { type DeploymentContext, hostFiles, sha256 } from './tree.ts';
 
 /**
  * A host's record. For each scope it has a digest of the files that the host received, or '' if some were still

@@ -3,16 +3,16 @@
 import { writeFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { privateMode } from '#pki';
-import { stateFile } from '../../../dir/layout.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { parseJson } from '../../../util/input.js';
-import { snapshotTime } from '../../client/snapshot-save.js';
-import type { ByMember, HostBackup, HostDisks } from '../host-disks.js';
-import { backupIndexPath, backupIndexSchema, backupRevisionsSchema, hostUpkeepSettings } from '../host-upkeep.js';
-import { asHostError, connectAll, connectAllOrThrow } from '../ssh/connect.js';
-import type { HostContext } from './host.js';
-import { Host } from './host.js';
-import { readFreeBytes } from './member-data.js';
+import { stateFile } from '../../../dir/layout.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { parseJson } from '../../../util/input.ts';
+import { snapshotTime } from '../../client/snapshot-save.ts';
+import type { ByMember, HostBackup, HostDisks } from '../host-disks.ts';
+import { backupIndexPath, backupIndexSchema, backupRevisionsSchema, hostUpkeepSettings } from '../host-upkeep.ts';
+import { asHostError, connectAll, connectAllOrThrow } from '../ssh/connect.ts';
+import type { HostContext } from './host.ts';
+import { Host } from './host.ts';
+import { readFreeBytes } from './member-data.ts';
 
 async function askAll<Result>(context: HostContext, ask: (host: Host) => Promise<Result>): Promise<ByMember<Result>> {
   const hosts = context.plan.members.map((member) => new Host(context, member));

@@ -1,10 +1,10 @@
 import assert from 'node:assert';
 import { setTimeout as delay } from 'node:timers/promises';
-import { adoptedMembers, recordAdoptedMembers } from '../../../dir/adoption.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { engineFor } from '../../engine/engines.js';
+import { adoptedMembers, recordAdoptedMembers } from '../../../dir/adoption.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { engineFor } from '../../engine/engines.ts';
 import type {
   HostStep,
   MemberDataAccess,
@@ -14,26 +14,26 @@ import type {
   RolloutDriver,
   RolloutRequest,
   RolloutStep,
-} from '../driver.js';
-import { formatLogLines, hostRemedy, suggestsForeignData } from '../log-patterns.js';
-import { asHostError, unusableHostsError } from '../ssh/connect.js';
-import { checkStarts, requireStartable, type StartVerdict } from '../start-preflight.js';
-import { allowTunnels } from './allow-tunnels.js';
-import { rejectConflicts } from './conflicts.js';
-import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.js';
-import { type HostFacts, type HostProbe, parseHostFacts } from './facts.js';
-import type { Host, HostContext } from './host.js';
-import { checkHost, hostWarnings, lacksAddress, startFactsOf } from './host-checks.js';
-import { type DeployTarget, inspectHosts } from './inspection.js';
-import { advanceLineage } from './lineage.js';
-import { downloadData, inspectHostData, readExitReason } from './member-data.js';
-import { refuseFlawedEtcdOnHosts } from './new-cluster.js';
-import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.js';
-import { recordChosenReleases, recordNodeVersion } from './programs.js';
-import { writeHostRecord } from './record.js';
-import { describeReleaseChanges, type ReleaseChange } from './release-changes.js';
-import { performSteps } from './steps.js';
-import { checkTakeOver } from './take-over.js';
+} from '../driver.ts';
+import { formatLogLines, hostRemedy, suggestsForeignData } from '../log-patterns.ts';
+import { asHostError, unusableHostsError } from '../ssh/connect.ts';
+import { checkStarts, requireStartable, type StartVerdict } from '../start-preflight.ts';
+import { allowTunnels } from './allow-tunnels.ts';
+import { rejectConflicts } from './conflicts.ts';
+import { deployedInstanceSuffix, deployedMembers, type HostOutcome, isDeployed, recordDeployed } from './deployed.ts';
+import { type HostFacts, type HostProbe, parseHostFacts } from './facts.ts';
+import type { Host, HostContext } from './host.ts';
+import { checkHost, hostWarnings, lacksAddress, startFactsOf } from './host-checks.ts';
+import { type DeployTarget, inspectHosts } from './inspection.ts';
+import { advanceLineage } from './lineage.ts';
+import { downloadData, inspectHostData, readExitReason } from './member-data.ts';
+import { refuseFlawedEtcdOnHosts } from './new-cluster.ts';
+import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.ts';
+import { recordChosenReleases, recordNodeVersion } from './programs.ts';
+import { writeHostRecord } from './record.ts';
+import { describeReleaseChanges, type ReleaseChange } from './release-changes.ts';
+import { performSteps } from './steps.ts';
+import { checkTakeOver } from './take-over.ts';
 
 const maxCrashes = 3;
 const crashPollMs = 2000;

@@ -1,10 +1,10 @@
 // Reads what templates/host/facts.sh reports.
 
-import type { InstalledRelease, ReleaseName } from '../../packaging/release.js';
-import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.js';
-import { imageVersion } from '../host-layout.js';
-import { readFactLines } from '../ssh/fact-lines.js';
-import { type Installation, parseInstallation } from './installation.js';
+import type { InstalledRelease, ReleaseName } from '../../packaging/release.ts';
+import { type ChangeScope, changeScopes, type HostObstacle, hostObstacleKinds } from '../driver.ts';
+import { imageVersion } from '../host-layout.ts';
+import { readFactLines } from '../ssh/fact-lines.ts';
+import { type Installation, parseInstallation } from './installation.ts';
 
 /** An etcd that Quorate did not install, which is running or whose takeover was interrupted. */
 interface ForeignEtcd {

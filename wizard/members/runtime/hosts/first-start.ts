@@ -1,13 +1,13 @@
 // Prepares the first start of etcd members over SSH. Installers take the same steps in templates/host/installer.sh.
 
-import { isRunRecorded } from '../../../dir/has-run.js';
-import { peerUrl } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { firstDataPacker, needsFirstData } from '../first-data.js';
-import type { HostContext } from './host.js';
-import type { DeployTarget } from './inspection.js';
+import { isRunRecorded } from '../../../dir/has-run.ts';
+import { peerUrl } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { firstDataPacker, needsFirstData } from '../first-data.ts';
+import type { HostContext } from './host.ts';
+import type { DeployTarget } from './inspection.ts';
 
 function refusal(verdict: string, name: string, url: string, hasRun: boolean): WizardError | undefined {
   const unfit = (what: string, hint: string) => new WizardError('host-unfit', `${name}: ${what}`, { hint });

@@ -1,18 +1,18 @@
 // Checks which copy of DIR last deployed each host, and records DIR's current generation on the hosts. Unreachable
 // hosts are skipped.
 
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { isRefusedEdit, WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { isBeforeWork } from '../../../util/errors/work.js';
-import type { GuardOptions } from '../runtime.js';
-import { asHostError, connectAll } from '../ssh/connect.js';
-import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.js';
-import { Host, type HostContext } from './host.js';
-import { parseInstallation } from './installation.js';
-import { advanceLineage } from './lineage.js';
-import { writeHostRecord } from './record.js';
-import type { DeploymentContext } from './tree.js';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { isRefusedEdit, WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { isBeforeWork } from '../../../util/errors/work.ts';
+import type { GuardOptions } from '../runtime.ts';
+import { asHostError, connectAll } from '../ssh/connect.ts';
+import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.ts';
+import { Host, type HostContext } from './host.ts';
+import { parseInstallation } from './installation.ts';
+import { advanceLineage } from './lineage.ts';
+import { writeHostRecord } from './record.ts';
+import type { DeploymentContext } from './tree.ts';
 
 export type IdentifiedHost = WithConflict<InspectedHost & { readonly host: Host }>;
 

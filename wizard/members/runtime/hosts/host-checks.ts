@@ -1,19 +1,19 @@
 // Whether a member can run on a host that is reached over SSH. Pure.
 
-import { canonicalHost, hostOfUrl } from '../../../plan/address.js';
-import { hasPeerNetwork, type Member, type Plan, peerHostOf, plannedEtcdPath } from '../../../plan/plan.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { command } from '../../../util/errors/hints.js';
-import { engineFor } from '../../engine/engines.js';
-import { preparationsFor } from '../../engine/etcd-upgrades.js';
-import type { Release } from '../../packaging/release.js';
-import type { MinorChange } from '../driver.js';
-import type { HostLayout } from '../host-layout.js';
-import { type Program, type Remedy, type StartFacts, versionsAfter } from '../start-preflight.js';
-import { findViolations, type HostRequirement } from './conditions.js';
-import type { HostFacts, HostProbe } from './facts.js';
-import { addressRequirements, hostRequirements } from './requirements.js';
-import { minorVersion } from './version-requirements.js';
+import { canonicalHost, hostOfUrl } from '../../../plan/address.ts';
+import { hasPeerNetwork, type Member, type Plan, peerHostOf, plannedEtcdPath } from '../../../plan/plan.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { preparationsFor } from '../../engine/etcd-upgrades.ts';
+import type { Release } from '../../packaging/release.ts';
+import type { MinorChange } from '../driver.ts';
+import type { HostLayout } from '../host-layout.ts';
+import { type Program, type Remedy, type StartFacts, versionsAfter } from '../start-preflight.ts';
+import { findViolations, type HostRequirement } from './conditions.ts';
+import type { HostFacts, HostProbe } from './facts.ts';
+import { addressRequirements, hostRequirements } from './requirements.ts';
+import { minorVersion } from './version-requirements.ts';
 
 export interface HostCheckInput {
   readonly plan: Plan;

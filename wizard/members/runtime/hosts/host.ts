@@ -1,15 +1,15 @@
 import { buffer } from 'node:stream/consumers';
 import { hostScript } from '#templates';
-import type { Session } from '../../../dir/session.js';
-import type { Member } from '../../../plan/plan.js';
-import { type Archive, toArchive } from '../../packaging/release.js';
-import { streamTar } from '../../packaging/tar.js';
-import { hostCommand } from '../planned-release.js';
-import type { RunOptions } from '../ssh/channel.js';
-import type { HostConnection } from '../ssh/connection.js';
-import { connectionTo } from '../ssh/ssh-pool.js';
-import { type HostFacts, parseHostFacts } from './facts.js';
-import type { DeploymentContext, FileContents } from './tree.js';
+import type { Session } from '../../../dir/session.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { type Archive, toArchive } from '../../packaging/release.ts';
+import { streamTar } from '../../packaging/tar.ts';
+import { hostCommand } from '../planned-release.ts';
+import type { RunOptions } from '../ssh/channel.ts';
+import type { HostConnection } from '../ssh/connection.ts';
+import { connectionTo } from '../ssh/ssh-pool.ts';
+import { type HostFacts, parseHostFacts } from './facts.ts';
+import type { DeploymentContext, FileContents } from './tree.ts';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
 export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report' | 'confirmRisk' | 'now'> {}

@@ -2,25 +2,25 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { adoptedMembers } from '../../../dir/adoption.js';
-import { replacingDataMarker, restoredFolder } from '../../../dir/layout.js';
-import { hostOfUrl, httpsPortOf } from '../../../plan/address.js';
-import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { engineFor } from '../../engine/engines.js';
-import type { Release } from '../../packaging/release.js';
-import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.js';
-import { compareSettings } from '../setting-changes.js';
-import { asHostError, connectAll } from '../ssh/connect.js';
-import { fileChanges } from './changes.js';
-import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.js';
-import { type HostFacts, runsForeignEtcd } from './facts.js';
-import { Host, type HostContext } from './host.js';
-import type { HostWithFacts } from './preflight.js';
-import { ReleaseResolver } from './releases.js';
-import { type FileContents, hostFiles, plannedHostFiles } from './tree.js';
-import { findUnfinishedRelease } from './unfinished-change.js';
+import { adoptedMembers } from '../../../dir/adoption.ts';
+import { replacingDataMarker, restoredFolder } from '../../../dir/layout.ts';
+import { hostOfUrl, httpsPortOf } from '../../../plan/address.ts';
+import { clientUrl, type Member, peerUrl, uncertifiedAddresses } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { engineFor } from '../../engine/engines.ts';
+import type { Release } from '../../packaging/release.ts';
+import type { FileChange, HostState, RolloutRequest, SettingChange } from '../driver.ts';
+import { compareSettings } from '../setting-changes.ts';
+import { asHostError, connectAll } from '../ssh/connect.ts';
+import { fileChanges } from './changes.ts';
+import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.ts';
+import { type HostFacts, runsForeignEtcd } from './facts.ts';
+import { Host, type HostContext } from './host.ts';
+import type { HostWithFacts } from './preflight.ts';
+import { ReleaseResolver } from './releases.ts';
+import { type FileContents, hostFiles, plannedHostFiles } from './tree.ts';
+import { findUnfinishedRelease } from './unfinished-change.ts';
 
 /** A reachable host with its desired state. */
 export interface DeployTarget extends HostWithFacts {

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import { generationPattern } from './lineage.js';
+import { generationPattern } from './lineage.ts';
 
 /** Identifies the member installed on a host, from the files there. */
 export interface Installation {

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { replaceFile } from '#pki';
 import { installerText } from '#templates';
-import { readOwnedAuthorities, revokedSerials } from '../../../dir/authority-history.js';
-import { memberFiles } from '../../../dir/layout.js';
-import { isUnspecified } from '../../../plan/address.js';
+import { readOwnedAuthorities, revokedSerials } from '../../../dir/authority-history.ts';
+import { memberFiles } from '../../../dir/layout.ts';
+import { isUnspecified } from '../../../plan/address.ts';
 import {
   effectiveSettings,
   hasHostUpkeep,
@@ -14,25 +14,25 @@ import {
   type Member,
   metricsPort,
   peerUrl,
-} from '../../../plan/plan.js';
-import { formatAccount } from '../../../plan/service-account.js';
-import { engineFor } from '../../engine/engines.js';
-import { checksV2Store } from '../../engine/etcd-upgrades.js';
-import type { Release, ReleaseOptions } from '../../packaging/release.js';
-import { streamTar } from '../../packaging/tar.js';
-import type { PackedFirstData } from '../first-data.js';
-import { type HostLayout, hostCrlPath } from '../host-layout.js';
-import { hostCommand } from '../planned-release.js';
-import { peersForRestart } from '../restart-quorum.js';
-import { equals, type HostRequirement, not, refuseIf, renderRequirements, warnIf } from './conditions.js';
-import { packFiles } from './host.js';
-import type { DirLineage } from './lineage.js';
-import { reasonsToKeep } from './node-requirements.js';
-import { type OwnerRequirement, ownerRequirements } from './owner-requirements.js';
-import { renderHostRecord } from './record.js';
-import { hostRequirements } from './requirements.js';
-import { type DeploymentContext, hostFiles } from './tree.js';
-import { minorVersion } from './version-requirements.js';
+} from '../../../plan/plan.ts';
+import { formatAccount } from '../../../plan/service-account.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { checksV2Store } from '../../engine/etcd-upgrades.ts';
+import type { Release, ReleaseOptions } from '../../packaging/release.ts';
+import { streamTar } from '../../packaging/tar.ts';
+import type { PackedFirstData } from '../first-data.ts';
+import { type HostLayout, hostCrlPath } from '../host-layout.ts';
+import { hostCommand } from '../planned-release.ts';
+import { peersForRestart } from '../restart-quorum.ts';
+import { equals, type HostRequirement, not, refuseIf, renderRequirements, warnIf } from './conditions.ts';
+import { packFiles } from './host.ts';
+import type { DirLineage } from './lineage.ts';
+import { reasonsToKeep } from './node-requirements.ts';
+import { type OwnerRequirement, ownerRequirements } from './owner-requirements.ts';
+import { renderHostRecord } from './record.ts';
+import { hostRequirements } from './requirements.ts';
+import { type DeploymentContext, hostFiles } from './tree.ts';
+import { minorVersion } from './version-requirements.ts';
 
 interface InstallerOptions extends DeploymentContext {
   readonly folder: string;

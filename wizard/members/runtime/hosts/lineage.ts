@@ -6,12 +6,12 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
-import { kitFiles } from '../../../dir/layout.js';
-import { withLock } from '../../../dir/lock.js';
-import { StateSection } from '../../../dir/state.js';
-import { type Plan, usersOf } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { readMemberTree, sha256 } from './tree.js';
+import { kitFiles } from '../../../dir/layout.ts';
+import { withLock } from '../../../dir/lock.ts';
+import { StateSection } from '../../../dir/state.ts';
+import { type Plan, usersOf } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { readMemberTree, sha256 } from './tree.ts';
 
 export const generationPattern = /^[0-9a-f]{16}$/;
 

@@ -1,20 +1,20 @@
 // The data and the logs of members on hosts.
 
-import type { Member } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { command } from '../../../util/errors/hints.js';
-import { unpackStream } from '../../packaging/tar.js';
-import { type DataFacts, withFreeSpace } from '../data-facts.js';
-import { type ExitReason, lastExitReasonOfLogs, meansLostData } from '../log-patterns.js';
-import type { InstalledVersions } from '../member-versions.js';
-import type { MemberFault } from '../runtime.js';
-import { asHostError, connectAllOrThrow } from '../ssh/connect.js';
-import { withSshPool } from '../ssh/ssh-pool.js';
-import { describeUnmountedDisk, type Remedy } from '../start-preflight.js';
-import { deployedMembers } from './deployed.js';
-import { type HostFacts, parseHostFacts } from './facts.js';
-import { Host, type HostContext } from './host.js';
-import type { HostWithFacts } from './preflight.js';
+import type { Member } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { unpackStream } from '../../packaging/tar.ts';
+import { type DataFacts, withFreeSpace } from '../data-facts.ts';
+import { type ExitReason, lastExitReasonOfLogs, meansLostData } from '../log-patterns.ts';
+import type { InstalledVersions } from '../member-versions.ts';
+import type { MemberFault } from '../runtime.ts';
+import { asHostError, connectAllOrThrow } from '../ssh/connect.ts';
+import { withSshPool } from '../ssh/ssh-pool.ts';
+import { describeUnmountedDisk, type Remedy } from '../start-preflight.ts';
+import { deployedMembers } from './deployed.ts';
+import { type HostFacts, parseHostFacts } from './facts.ts';
+import { Host, type HostContext } from './host.ts';
+import type { HostWithFacts } from './preflight.ts';
 
 /**
  * How many log lines to search for the exit reason. After a crash, etcd prints 150 lines of stack traces, and 12 more

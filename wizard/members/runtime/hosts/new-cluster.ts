@@ -1,12 +1,12 @@
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
-import { connectAllOrThrow } from '../ssh/connect.js';
-import { Host, type HostContext } from './host.js';
-import { checkHost, type HostCheckInput, hostWarnings } from './host-checks.js';
-import { checkNetwork, probeHost, throwFindings } from './preflight.js';
-import { ReleaseResolver } from './releases.js';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { fixedEtcdOnHosts, refuseFlawedEtcd } from '../../engine/flawed-etcd.ts';
+import type { ReleaseOptions } from '../../packaging/release.ts';
+import { connectAllOrThrow } from '../ssh/connect.ts';
+import { Host, type HostContext } from './host.ts';
+import { checkHost, type HostCheckInput, hostWarnings } from './host-checks.ts';
+import { checkNetwork, probeHost, throwFindings } from './preflight.ts';
+import { ReleaseResolver } from './releases.ts';
 
 /**
  * Checks the etcd that each host of a new cluster gets or keeps. Pods are left to `checkNewPods`.

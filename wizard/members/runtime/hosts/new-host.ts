@@ -1,18 +1,18 @@
 import { stateOf } from '#pki';
-import { withDirLedger } from '../../../dir/authority.js';
-import { withSay } from '../../../dir/session.js';
-import type { Member } from '../../../plan/plan.js';
-import { successfulResults } from '../../../util/concurrent.js';
-import { withRootClient } from '../../client/client.js';
-import type { ReleaseOptions } from '../../packaging/release.js';
-import { connectAll, connectAllOrThrow } from '../ssh/connect.js';
-import { checkStarts, requireStartable } from '../start-preflight.js';
-import { detectConflicts, rejectConflicts } from './conflicts.js';
-import type { HostFacts } from './facts.js';
-import { Host, type HostContext } from './host.js';
-import { checkHost, startFactsOf } from './host-checks.js';
-import { checkNetwork, probeHost, throwFindings } from './preflight.js';
-import { ReleaseResolver } from './releases.js';
+import { withDirLedger } from '../../../dir/authority.ts';
+import { withSay } from '../../../dir/session.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { successfulResults } from '../../../util/concurrent.ts';
+import { withRootClient } from '../../client/client.ts';
+import type { ReleaseOptions } from '../../packaging/release.ts';
+import { connectAll, connectAllOrThrow } from '../ssh/connect.ts';
+import { checkStarts, requireStartable } from '../start-preflight.ts';
+import { detectConflicts, rejectConflicts } from './conflicts.ts';
+import type { HostFacts } from './facts.ts';
+import { Host, type HostContext } from './host.ts';
+import { checkHost, startFactsOf } from './host-checks.ts';
+import { checkNetwork, probeHost, throwFindings } from './preflight.ts';
+import { ReleaseResolver } from './releases.ts';
 
 /**
  * Checks the host of a member that is to be added or replaced, before the cluster changes. If a former member of this

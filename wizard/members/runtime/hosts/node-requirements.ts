@@ -1,8 +1,8 @@
 // Decides what happens if a host has a newer Node.js than the release that it is offered, as after `deploy --node`.
 
-import { defaultNodeMajor, defaultNodeVersion, isKnownPatchedNode } from '../../packaging/node-versions.js';
-import type { Release, ReleaseOptions } from '../../packaging/release.js';
-import { atLeast, type Condition, equals, type HostRequirement, not, startsWith, warnIf } from './conditions.js';
+import { defaultNodeMajor, defaultNodeVersion, isKnownPatchedNode } from '../../packaging/node-versions.ts';
+import type { Release, ReleaseOptions } from '../../packaging/release.ts';
+import { atLeast, type Condition, equals, type HostRequirement, not, startsWith, warnIf } from './conditions.ts';
 
 /** The keys in a host's report for its two releases: one for the member, and one for the portal and upkeep. */
 export const reportKeys = {

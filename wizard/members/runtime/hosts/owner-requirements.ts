@@ -1,10 +1,10 @@
 // Pure rules for who owns a host: its member must be this plan's, trust a CA of DIR, and not come from a newer copy of
 // DIR. `deploy` and the installers check these before the other requirements, and also before a removal.
 
-import type { OwnedAuthority } from '../../../dir/authority-history.js';
-import { nextPkiFolder, oldPkiFolder, pkiFolder } from '../../../dir/layout.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { pluralize } from '../../../util/format.js';
+import type { OwnedAuthority } from '../../../dir/authority-history.ts';
+import { nextPkiFolder, oldPkiFolder, pkiFolder } from '../../../dir/layout.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { pluralize } from '../../../util/format.ts';
 import {
   among,
   atLeast,
@@ -15,8 +15,8 @@ import {
   not,
   outside,
   refuseIf,
-} from './conditions.js';
-import { authorityDigest } from './installation.js';
+} from './conditions.ts';
+import { authorityDigest } from './installation.ts';
 
 export interface OwnerRequirement extends HostRequirement {
   readonly kind: 'other-member' | 'other-engine' | 'other-ca' | 'overwritten-ca' | 'newer-copy' | 'newer-revocations';

@@ -1,8 +1,8 @@
 // Checks hosts, and the network between them, before anything is changed.
 
 import { join } from 'node:path';
-import { restoredFolder } from '../../../dir/layout.js';
-import { canonicalHost, isIpAddress } from '../../../plan/address.js';
+import { restoredFolder } from '../../../dir/layout.ts';
+import { canonicalHost, isIpAddress } from '../../../plan/address.ts';
 import {
   certifiedAddresses,
   hasPeerNetwork,
@@ -12,15 +12,15 @@ import {
   peerHostOf,
   peerUrl,
   quorumSize,
-} from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { command } from '../../../util/errors/hints.js';
-import { engineFor } from '../../engine/engines.js';
-import type { HostLayout } from '../host-layout.js';
-import { type HostFacts, type HostProbe, parseHostProbe } from './facts.js';
-import type { Host } from './host.js';
+} from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { engineFor } from '../../engine/engines.ts';
+import type { HostLayout } from '../host-layout.ts';
+import { type HostFacts, type HostProbe, parseHostProbe } from './facts.ts';
+import type { Host } from './host.ts';
 
 export interface MemberFinding extends Finding {
   readonly member: string;

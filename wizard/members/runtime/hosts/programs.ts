@@ -1,10 +1,10 @@
 // What DIR remembers about the hosts' programs, where the hosts can't report it.
 
 import * as z from 'zod';
-import { StateSection } from '../../../dir/state.js';
-import { version } from '../../../version.js';
-import type { Release } from '../../packaging/release.js';
-import { isStillChosen } from '../../packaging/reuse.js';
+import { StateSection } from '../../../dir/state.ts';
+import { version } from '../../../version.ts';
+import type { Release } from '../../packaging/release.ts';
+import { isStillChosen } from '../../packaging/reuse.ts';
 
 const programsSchema = z.object({
   /** The version of the hosts' Node.js, for a recovery in which no host is left to copy it from. */

@@ -1,10 +1,10 @@
 import { hostname } from 'node:os';
 import { currentUsername } from '#pki';
-import { knownAuthorities } from '../../../dir/authority-history.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import type { Host } from './host.js';
-import { authorityDigest } from './installation.js';
-import type { DirLineage } from './lineage.js';
+import { knownAuthorities } from '../../../dir/authority-history.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import type { Host } from './host.ts';
+import { authorityDigest } from './installation.ts';
+import type { DirLineage } from './lineage.ts';
 
 interface RecordOptions {
   readonly plan: Plan;

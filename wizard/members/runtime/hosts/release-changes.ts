@@ -1,7 +1,7 @@
 // Names the old and the new release in the result of a rollout. Pure.
 
 import coerce from 'semver/functions/coerce.js';
-import { formatRelease, type ReleaseName } from '../../packaging/release.js';
+import { formatRelease, type ReleaseName } from '../../packaging/release.ts';
 
 export interface ReleaseChange {
   readonly member: string;

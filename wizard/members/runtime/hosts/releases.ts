@@ -1,19 +1,19 @@
 // Selects the releases for each host. A host keeps what it has, and a new one gets a copy from the other members.
 
 import { buffer } from 'node:stream/consumers';
-import { adoptedMembers } from '../../../dir/adoption.js';
-import { hasHostUpkeep, type Member, plannedEtcdPath, plannedEtcdVersion } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import type { DeployedRelease, InstalledRelease, Release, ReleaseOptions } from '../../packaging/release.js';
-import { readArchive, type TarEntry } from '../../packaging/tar.js';
-import { releaseCallbacks } from '../planned-release.js';
-import { asHostError, connectAll } from '../ssh/connect.js';
-import { deployedMembers, deployedReleases, hasUnrecordedRelease } from './deployed.js';
-import type { HostFacts } from './facts.js';
-import { Host, type HostContext } from './host.js';
-import type { ReleaseUse } from './node-requirements.js';
-import type { HostWithFacts } from './preflight.js';
-import { readPrograms } from './programs.js';
+import { adoptedMembers } from '../../../dir/adoption.ts';
+import { hasHostUpkeep, type Member, plannedEtcdPath, plannedEtcdVersion } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import type { DeployedRelease, InstalledRelease, Release, ReleaseOptions } from '../../packaging/release.ts';
+import { readArchive, type TarEntry } from '../../packaging/tar.ts';
+import { releaseCallbacks } from '../planned-release.ts';
+import { asHostError, connectAll } from '../ssh/connect.ts';
+import { deployedMembers, deployedReleases, hasUnrecordedRelease } from './deployed.ts';
+import type { HostFacts } from './facts.ts';
+import { Host, type HostContext } from './host.ts';
+import type { ReleaseUse } from './node-requirements.ts';
+import type { HostWithFacts } from './preflight.ts';
+import { readPrograms } from './programs.ts';
 
 /** The releases that were fetched from hosts, by operation. A command inspects the hosts several times. */
 const transfers = new WeakMap<AbortSignal, Map<string, readonly TarEntry[]>>();
@@ -139,7 +139,7 @@ export class ReleaseResolver {
     });
     const release = source?.facts.release;
     if (source === undefined || release === undefined) return undefined;
-    const { copyOfEtcd } = await import('../../packaging/etcd.js');
+    const { copyOfEtcd } = await import('../../packaging/etcd.ts');
     return this.#once(`copy ${source.host.member.name}`, () =>
       copyOfEtcd(this.#describe(source, release), layout.service),
     );

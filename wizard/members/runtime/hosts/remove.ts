@@ -1,13 +1,13 @@
-import { recordAdoptedMembers } from '../../../dir/adoption.js';
-import type { Member } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { beginWork } from '../../../util/errors/work.js';
-import { connectAllOrThrow } from '../ssh/connect.js';
-import { rejectConflicts } from './conflicts.js';
-import { clearDeployedMembers } from './deployed.js';
-import { Host, type HostContext } from './host.js';
+import { recordAdoptedMembers } from '../../../dir/adoption.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { beginWork } from '../../../util/errors/work.ts';
+import { connectAllOrThrow } from '../ssh/connect.ts';
+import { rejectConflicts } from './conflicts.ts';
+import { clearDeployedMembers } from './deployed.ts';
+import { Host, type HostContext } from './host.ts';
 
 export interface UninstallPrompts {
   /** Called once all hosts were reached. Reject to abort. */

@@ -2,7 +2,7 @@
 
 import { requiredDiskBytes } from '#cluster/settings';
 import { directiveValues } from '#templates';
-import { canonicalHost, isLoopback, isUnspecified } from '../../../plan/address.js';
+import { canonicalHost, isLoopback, isUnspecified } from '../../../plan/address.ts';
 import {
   effectiveDirectives,
   effectiveSettings,
@@ -11,14 +11,14 @@ import {
   type Member,
   metricsPort,
   peerListenAddress,
-} from '../../../plan/plan.js';
-import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.js';
-import { command } from '../../../util/errors/hints.js';
-import { manualPath } from '../../../version.js';
-import type { Release } from '../../packaging/release.js';
-import { describePurge, isDeletedByPurge, purgeHint } from '../debian-package.js';
-import { otherAccountHint } from '../hints.js';
-import type { HostLayout } from '../host-layout.js';
+} from '../../../plan/plan.ts';
+import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { manualPath } from '../../../version.ts';
+import type { Release } from '../../packaging/release.ts';
+import { describePurge, isDeletedByPurge, purgeHint } from '../debian-package.ts';
+import { otherAccountHint } from '../hints.ts';
+import type { HostLayout } from '../host-layout.ts';
 import {
   among,
   atLeast,
@@ -31,10 +31,10 @@ import {
   refuseIf,
   startsWith,
   warnIf,
-} from './conditions.js';
-import { noOlderNode, type ReleaseUse, reportKeys } from './node-requirements.js';
-import { runRequirements } from './run-requirements.js';
-import { flawedEtcdRequirements, type VersionGoal, versionRequirements } from './version-requirements.js';
+} from './conditions.ts';
+import { noOlderNode, type ReleaseUse, reportKeys } from './node-requirements.ts';
+import { runRequirements } from './run-requirements.ts';
+import { flawedEtcdRequirements, type VersionGoal, versionRequirements } from './version-requirements.ts';
 
 export interface HostGoal extends VersionGoal {
   readonly layout: HostLayout;

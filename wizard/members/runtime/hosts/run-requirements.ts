@@ -1,8 +1,8 @@
 // What a host needs to run a unit, or a static pod.
 
-import { manualPath } from '../../../version.js';
-import type { HostLayout } from '../host-layout.js';
-import { below, type HostRequirement, has, not, refuseIf } from './conditions.js';
+import { manualPath } from '../../../version.ts';
+import type { HostLayout } from '../host-layout.ts';
+import { below, type HostRequirement, has, not, refuseIf } from './conditions.ts';
 
 export const minSystemdVersion = 247;
 

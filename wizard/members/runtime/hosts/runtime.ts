@@ -3,15 +3,15 @@
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { adoptedMembers } from '../../../dir/adoption.js';
-import { crlFileName, membersFolder, memberTree } from '../../../dir/layout.js';
-import { hasHostUpkeep, type Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { type HostLayout, hostCrlPath } from '../host-layout.js';
-import { installerHint, installerLine } from '../installer-hints.js';
-import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
-import { runsOnThisMachine } from '../ssh/this-machine.js';
+import { adoptedMembers } from '../../../dir/adoption.ts';
+import { crlFileName, membersFolder, memberTree } from '../../../dir/layout.ts';
+import { hasHostUpkeep, type Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { type HostLayout, hostCrlPath } from '../host-layout.ts';
+import { installerHint, installerLine } from '../installer-hints.ts';
+import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
+import { runsOnThisMachine } from '../ssh/this-machine.ts';
 import {
   deployedInstanceSuffix,
   deployedMembers,
@@ -19,7 +19,7 @@ import {
   forgetDeployedMembers,
   isDeployed,
   pendingHostChanges,
-} from './deployed.js';
+} from './deployed.ts';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: command('deploy'),
@@ -62,7 +62,7 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   async guard(options, run) {
     // Hosts that were set up by scripts or by hand may have no SSH.
     const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
-    return usesSsh ? (await import('./generations.js')).withHostsChecked({ ...options, plan, layout }, run) : run();
+    return usesSsh ? (await import('./generations.ts')).withHostsChecked({ ...options, plan, layout }, run) : run();
   },
   manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
   pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
@@ -79,28 +79,28 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     return own.length === 0 ? [] : ['copy the new list to the hosts of the members:', ...copies];
   },
   async openRollout(session, request) {
-    const { HostDriver } = await import('./driver.js');
+    const { HostDriver } = await import('./driver.ts');
     return new HostDriver({ ...session, plan, layout }, request);
   },
-  openSharedHosts: async (session) => (await import('./shared-dir.js')).sharedHosts({ ...session, plan, layout }),
+  openSharedHosts: async (session) => (await import('./shared-dir.ts')).sharedHosts({ ...session, plan, layout }),
   async openHostDisks(session) {
     if (!(await isDeployed(session.dir))) return undefined;
-    return (await import('./disks.js')).hostDisks({ ...session, plan, layout });
+    return (await import('./disks.ts')).hostDisks({ ...session, plan, layout });
   },
   readLog: async (session, member, lines) =>
-    (await import('./member-data.js')).readHostLog({ ...session, plan, layout }, member, lines),
+    (await import('./member-data.ts')).readHostLog({ ...session, plan, layout }, member, lines),
   async findLostData(session, members) {
     if (members.length === 0 || !(await isDeployed(session.dir))) return [];
-    return (await import('./member-data.js')).findLostData({ ...session, plan, layout }, members);
+    return (await import('./member-data.ts')).findLostData({ ...session, plan, layout }, members);
   },
   async findEtcdPackages(session, members) {
     if (members.length === 0 || !(await isDeployed(session.dir))) return [];
-    return (await import('./member-data.js')).findEtcdPackages({ ...session, plan, layout }, members);
+    return (await import('./member-data.ts')).findEtcdPackages({ ...session, plan, layout }, members);
   },
   async readInstalledVersions(session, members) {
     // The kubelet restarts a pod whenever its image changes.
     if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dir))) return new Map();
-    return (await import('./member-data.js')).readInstalledVersions({ ...session, plan, layout }, members);
+    return (await import('./member-data.ts')).readInstalledVersions({ ...session, plan, layout }, members);
   },
   stoppedMembers: async () => [],
   async startedMembers(dir) {
@@ -112,12 +112,12 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   diagnose: async () => [],
   async prepareMember(session, member, release) {
     if (!(await isDeployed(session.dir))) return;
-    await (await import('./new-host.js')).prepareNewHost({ ...session, plan, layout }, member, release);
+    await (await import('./new-host.ts')).prepareNewHost({ ...session, plan, layout }, member, release);
   },
   stopRemoved: async () => undefined,
   async uninstall(session, member) {
     if (!(await isDeployed(session.dir))) return;
-    await (await import('./remove.js')).clearHost({ ...session, plan, layout }, member);
+    await (await import('./remove.ts')).clearHost({ ...session, plan, layout }, member);
   },
   deployedInstance: async (dir) => (await deployedInstanceSuffix(dir))?.slice(1),
   releases: deployedReleases,

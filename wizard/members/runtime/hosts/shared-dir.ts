@@ -2,16 +2,16 @@
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type DirCopyHeader, parseDirCopyHeader } from '../../../dir/dir-copy.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { toArchive } from '../../packaging/release.js';
-import type { SharedHosts } from '../runtime.js';
-import { asHostError, connectAll } from '../ssh/connect.js';
-import { identifyHosts } from './generations.js';
-import { Host, type HostContext } from './host.js';
+import { type DirCopyHeader, parseDirCopyHeader } from '../../../dir/dir-copy.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { toArchive } from '../../packaging/release.ts';
+import type { SharedHosts } from '../runtime.ts';
+import { asHostError, connectAll } from '../ssh/connect.ts';
+import { identifyHosts } from './generations.ts';
+import { Host, type HostContext } from './host.ts';
 
 const leaseSeconds = 60;
 /**

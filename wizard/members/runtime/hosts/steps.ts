@@ -2,17 +2,17 @@
 
 import assert from 'node:assert';
 import { basename, join } from 'node:path';
-import { restoredFolder } from '../../../dir/layout.js';
-import { httpsUrl } from '../../../plan/address.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { privateEntries, streamCompressedTar } from '../../packaging/tar.js';
-import type { ChangeScope, HostStep } from '../driver.js';
-import { type HostLayout, unitFolder } from '../host-layout.js';
-import { prepareFirstStarts } from './first-start.js';
-import { type HostContext, packFiles } from './host.js';
-import type { DeployTarget } from './inspection.js';
+import { restoredFolder } from '../../../dir/layout.ts';
+import { httpsUrl } from '../../../plan/address.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { privateEntries, streamCompressedTar } from '../../packaging/tar.ts';
+import type { ChangeScope, HostStep } from '../driver.ts';
+import { type HostLayout, unitFolder } from '../host-layout.ts';
+import { prepareFirstStarts } from './first-start.ts';
+import { type HostContext, packFiles } from './host.ts';
+import type { DeployTarget } from './inspection.ts';
 
 interface Task {
   readonly step: HostStep;

@@ -1,19 +1,19 @@
 import { join } from 'node:path';
 import type { MemberInfo } from '#cluster';
 import { authorityState, type Certificate, isSignedBy, readCertificates, readText } from '#pki';
-import { adminFiles, usesAdoptedFiles } from '../../../dir/admin-files.js';
-import { adoptedMembers } from '../../../dir/adoption.js';
-import { pkiFolder } from '../../../dir/layout.js';
-import { anchorOf, listedCas, readMemberTrust } from '../../../dir/trusted-cas.js';
-import { hasPeerNetwork, type Member, type Plan, peerEndpoint, peerUrl } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { withRootClient } from '../../client/client.js';
-import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.js';
-import { listEntryOf } from '../../client/member-match.js';
-import type { HostContext } from './host.js';
-import type { DeployTarget } from './inspection.js';
+import { adminFiles, usesAdoptedFiles } from '../../../dir/admin-files.ts';
+import { adoptedMembers } from '../../../dir/adoption.ts';
+import { pkiFolder } from '../../../dir/layout.ts';
+import { anchorOf, listedCas, readMemberTrust } from '../../../dir/trusted-cas.ts';
+import { hasPeerNetwork, type Member, type Plan, peerEndpoint, peerUrl } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { withRootClient } from '../../client/client.ts';
+import { type Credentials, requestHealth, tlsHandshake } from '../../client/handshake.ts';
+import { listEntryOf } from '../../client/member-match.ts';
+import type { HostContext } from './host.ts';
+import type { DeployTarget } from './inspection.ts';
 
 // Takes over members that were set up by other means: the same data and addresses, with this plan's unit, settings and
 // certificates.

@@ -4,10 +4,10 @@ import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
-import { installerNoticeFile, memberTree } from '../../../dir/layout.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import type { HostLayout } from '../host-layout.js';
+import { installerNoticeFile, memberTree } from '../../../dir/layout.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import type { HostLayout } from '../host-layout.ts';
 
 export interface DeploymentContext {
   readonly plan: Plan;

@@ -1,11 +1,11 @@
-import { plannedEtcdPath } from '../../../plan/plan.js';
-import { hasResponded, surveyMembers } from '../../client/survey.js';
-import { minorOf } from '../../engine/etcd-upgrades.js';
-import { compareVersions } from '../../engine/version-comparison.js';
-import type { RolloutRequest } from '../driver.js';
-import { gatherVersions } from '../member-versions.js';
-import type { HostContext } from './host.js';
-import type { HostWithFacts } from './preflight.js';
+import { plannedEtcdPath } from '../../../plan/plan.ts';
+import { hasResponded, surveyMembers } from '../../client/survey.ts';
+import { minorOf } from '../../engine/etcd-upgrades.ts';
+import { compareVersions } from '../../engine/version-comparison.ts';
+import type { RolloutRequest } from '../driver.ts';
+import { gatherVersions } from '../member-versions.ts';
+import type { HostContext } from './host.ts';
+import type { HostWithFacts } from './preflight.ts';
 
 /**
  * Returns the version of etcd that an interrupted `deploy --etcd` has installed on only some hosts. The plan does not

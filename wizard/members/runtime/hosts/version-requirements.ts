@@ -2,18 +2,18 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { flagToEnvName } from '#cluster/settings';
-import { effectiveSettings, type Member, type Plan, plannedEtcdPath } from '../../../plan/plan.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { engineFor } from '../../engine/engines.js';
+import { effectiveSettings, type Member, type Plan, plannedEtcdPath } from '../../../plan/plan.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { engineFor } from '../../engine/engines.ts';
 import {
   checkUpgrade,
   findRejectedSettings,
   minorOf,
   preparationsFor,
   upgradeCautions,
-} from '../../engine/etcd-upgrades.js';
-import { describeFlawedEtcd, fixedEtcdOnHosts } from '../../engine/flawed-etcd.js';
-import type { Release } from '../../packaging/release.js';
+} from '../../engine/etcd-upgrades.ts';
+import { describeFlawedEtcd, fixedEtcdOnHosts } from '../../engine/flawed-etcd.ts';
+import type { Release } from '../../packaging/release.ts';
 import {
   below,
   type Condition,
@@ -24,7 +24,7 @@ import {
   onlyIf,
   refuseIf,
   warnIf,
-} from './conditions.js';
+} from './conditions.ts';
 
 export interface VersionGoal {
   readonly plan: Plan;

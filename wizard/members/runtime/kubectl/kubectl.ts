@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { namespaceOf } from '../../../plan/namespace.js';
-import type { Plan } from '../../../plan/plan.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { valueAt } from '../../../util/input.js';
+import { namespaceOf } from '../../../plan/namespace.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { valueAt } from '../../../util/input.ts';
 
 export const contextOptions = ({ cluster }: Plan): readonly string[] =>
   cluster.kubernetes?.context === undefined ? [] : [`--context=${cluster.kubernetes.context}`];

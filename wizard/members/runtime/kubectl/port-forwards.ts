@@ -7,10 +7,10 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import type { Plan } from '../../../plan/plan.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { type KubectlForward, startKubectlForward } from './forward.js';
-import { kubectlOptions } from './kubectl.js';
+import type { Plan } from '../../../plan/plan.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { type KubectlForward, startKubectlForward } from './forward.ts';
+import { kubectlOptions } from './kubectl.ts';
 
 interface Options {
   readonly signal?: AbortSignal;

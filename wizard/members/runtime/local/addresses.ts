@@ -1,11 +1,11 @@
-import { readMemberPid } from '../../../dir/pid-files.js';
-import { isIpAddress, isLoopback, isUnspecified } from '../../../plan/address.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { clientUrl, listenAddress, peerHostOf, peerListenAddress, peerUrl, quorumSize } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { probePort } from '../ports.js';
-import { knownAddress } from './known-members.js';
-import { hasLostAddress, hasLostPeers } from './lost-address.js';
+import { readMemberPid } from '../../../dir/pid-files.ts';
+import { isIpAddress, isLoopback, isUnspecified } from '../../../plan/address.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { clientUrl, listenAddress, peerHostOf, peerListenAddress, peerUrl, quorumSize } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { probePort } from '../ports.ts';
+import { knownAddress } from './known-members.ts';
+import { hasLostAddress, hasLostPeers } from './lost-address.ts';
 
 // Supports moving local members whose address or ports were changed in the plan. A majority that is still reachable has
 // to accept the change.

@@ -1,12 +1,12 @@
 // An adopted cluster on this machine keeps running as its owner started it, until its data is moved into DIR.
 
 import { join } from 'node:path';
-import { isAdopted } from '../../../dir/adoption.js';
-import { dataFolder } from '../../../dir/layout.js';
-import type { Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { wasMember } from './known-members.js';
+import { isAdopted } from '../../../dir/adoption.ts';
+import { dataFolder } from '../../../dir/layout.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { wasMember } from './known-members.ts';
 
 /** Fails if the members were adopted and have never run from DIR. Call it when no member has data in DIR. */
 export async function refuseUnmovedData({ members }: Plan, dir: string): Promise<void> {

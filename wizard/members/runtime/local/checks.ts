@@ -1,23 +1,23 @@
 // Finds what would make members fail, before they are started.
 
 import { join } from 'node:path';
-import { dataFolder } from '../../../dir/layout.js';
-import type { Session } from '../../../dir/session.js';
-import { effectiveSettings, type Member, type Plan, quorumSize } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import type { DataState } from '../../engine/data-state.js';
-import { engineFor } from '../../engine/engines.js';
-import { checkStoredData, findRejectedSettings } from '../../engine/etcd-upgrades.js';
-import { upCommandLine } from '../hints.js';
-import { checkPorts, portFault } from '../ports.js';
-import type { MemberFault } from '../runtime.js';
-import { refuseUnmovedData } from './adopted.js';
-import { ignoredSettingWarnings } from './ignored-settings.js';
-import { dataState } from './member-data.js';
-import { dataFault, tooFewMembersError } from './member-faults.js';
-import { readStoredVersion } from './stored-version.js';
-import { findUnpreparedData } from './unprepared-data.js';
+import { dataFolder } from '../../../dir/layout.ts';
+import type { Session } from '../../../dir/session.ts';
+import { effectiveSettings, type Member, type Plan, quorumSize } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import type { DataState } from '../../engine/data-state.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { checkStoredData, findRejectedSettings } from '../../engine/etcd-upgrades.ts';
+import { upCommandLine } from '../hints.ts';
+import { checkPorts, portFault } from '../ports.ts';
+import type { MemberFault } from '../runtime.ts';
+import { refuseUnmovedData } from './adopted.ts';
+import { ignoredSettingWarnings } from './ignored-settings.ts';
+import { dataState } from './member-data.ts';
+import { dataFault, tooFewMembersError } from './member-faults.ts';
+import { readStoredVersion } from './stored-version.ts';
+import { findUnpreparedData } from './unprepared-data.ts';
 
 export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
   readonly plan: Plan;

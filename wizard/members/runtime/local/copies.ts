@@ -5,13 +5,13 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists, readTextIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../../dir/authority-history.js';
-import { dataFolder, kitFiles, planFile } from '../../../dir/layout.js';
-import { dirOfProcess, membersWithPidFiles, readMemberPid } from '../../../dir/pid-files.js';
-import { findProcessesByEnv } from '../../../dir/process-identity.js';
-import { httpsUrl } from '../../../plan/address.js';
-import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
+import { type KnownAuthority, knownAuthorities, serialsNotRevokedInDir } from '../../../dir/authority-history.ts';
+import { dataFolder, kitFiles, planFile } from '../../../dir/layout.ts';
+import { dirOfProcess, membersWithPidFiles, readMemberPid } from '../../../dir/pid-files.ts';
+import { findProcessesByEnv } from '../../../dir/process-identity.ts';
+import { httpsUrl } from '../../../plan/address.ts';
+import { type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
 
 /**
  * Returns the DIR of each running member. Members are found through DIR's pid files, or else by the plan's addresses.

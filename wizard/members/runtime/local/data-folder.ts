@@ -4,10 +4,10 @@ import { appendFile, cp, mkdir, rename, rm, truncate } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import type { LogPatch } from '#cluster/snapshots';
 import { ensureFolder, isFolder, listFolder } from '#pki';
-import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../../dir/layout.js';
-import { freeRetiredPath, moveToRetired } from '../../../dir/set-aside.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { localDataFolder } from './launch.js';
+import { memberDataFolder, restoredFolder, retiredPath, runFolder } from '../../../dir/layout.ts';
+import { freeRetiredPath, moveToRetired } from '../../../dir/set-aside.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { localDataFolder } from './launch.ts';
 
 const isUsedByMember = (name: string): boolean => !/^(retired-.*|restored|lost\+found)$/.test(name);
 

@@ -2,11 +2,11 @@ import assert from 'node:assert';
 import { rm } from 'node:fs/promises';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
-import { readMemberPid, requireLocalPids, restartRecord, usesOldDirPath } from '../../../dir/pid-files.js';
-import type { Session } from '../../../dir/session.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
+import { readMemberPid, requireLocalPids, restartRecord, usesOldDirPath } from '../../../dir/pid-files.ts';
+import type { Session } from '../../../dir/session.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
 import type {
   ChangeScope,
   HostStep,
@@ -16,23 +16,23 @@ import type {
   PreflightContext,
   RolloutDriver,
   RolloutRequest,
-} from '../driver.js';
-import { requirePeerDomainApplied } from '../peer-domain.js';
-import { checkPorts } from '../ports.js';
-import { checkNewPorts, hasDifferentAddress } from './addresses.js';
-import { DataFolder } from './data-folder.js';
-import { prepareFirstStart } from './first-start.js';
-import { refuseIgnoredSettings } from './ignored-settings.js';
-import { knownAddress, rememberMembers } from './known-members.js';
-import { discardKeptProgram } from './last-launch.js';
-import { buildLaunchCommand, localDataFolder, localSettings } from './launch.js';
-import { dataFault, inspectLocalData } from './member-faults.js';
-import { endLog } from './member-log.js';
-import { type StartedMember, startMember, stopMember } from './member-process.js';
-import { requireLocalStart } from './preflight.js';
-import { type Fallback, prepareFallback } from './rollback.js';
-import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.js';
-import { copyDataBeforeUpgrade } from './stored-version.js';
+} from '../driver.ts';
+import { requirePeerDomainApplied } from '../peer-domain.ts';
+import { checkPorts } from '../ports.ts';
+import { checkNewPorts, hasDifferentAddress } from './addresses.ts';
+import { DataFolder } from './data-folder.ts';
+import { prepareFirstStart } from './first-start.ts';
+import { refuseIgnoredSettings } from './ignored-settings.ts';
+import { knownAddress, rememberMembers } from './known-members.ts';
+import { discardKeptProgram } from './last-launch.ts';
+import { buildLaunchCommand, localDataFolder, localSettings } from './launch.ts';
+import { dataFault, inspectLocalData } from './member-faults.ts';
+import { endLog } from './member-log.ts';
+import { type StartedMember, startMember, stopMember } from './member-process.ts';
+import { requireLocalStart } from './preflight.ts';
+import { type Fallback, prepareFallback } from './rollback.ts';
+import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './start-record.ts';
+import { copyDataBeforeUpgrade } from './stored-version.ts';
 
 /** Changes members on this machine. They read their files in DIR, so nothing is uploaded. */
 export class LocalDriver implements RolloutDriver {

@@ -4,14 +4,14 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { ensureFolder, privateMode, readTextIfPresent, removeIfPresent, replaceFile } from '#pki';
-import { runFolder } from '../../../dir/layout.js';
-import { chownTree, foreignOwner } from '../../../dir/ownership.js';
-import { processIdentity } from '../../../dir/process-identity.js';
-import { endDateProcessPath, findEndDateProcess } from '../../../dir/process-records.js';
-import { parseJson } from '../../../util/input.js';
-import { mainScriptPath, version } from '../../../version.js';
-import { accessJob, jobVariable } from '../host-upkeep.js';
-import { spawnDetached, stopProcess } from '../processes.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { chownTree, foreignOwner } from '../../../dir/ownership.ts';
+import { processIdentity } from '../../../dir/process-identity.ts';
+import { endDateProcessPath, findEndDateProcess } from '../../../dir/process-records.ts';
+import { parseJson } from '../../../util/input.ts';
+import { mainScriptPath, version } from '../../../version.ts';
+import { accessJob, jobVariable } from '../host-upkeep.ts';
+import { spawnDetached, stopProcess } from '../processes.ts';
 
 const releaseSchema = z.object({ version: z.string() });
 

@@ -3,15 +3,15 @@
 import { copyFile, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { runFolder } from '../../../dir/layout.js';
-import { requireLocalPids } from '../../../dir/pid-files.js';
-import type { Session } from '../../../dir/session.js';
-import type { Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { needsFirstData, writeFirstData } from '../first-data.js';
-import { DataFolder } from './data-folder.js';
-import { localDataFolder } from './launch.js';
-import { dataState } from './member-data.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { requireLocalPids } from '../../../dir/pid-files.ts';
+import type { Session } from '../../../dir/session.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { needsFirstData, writeFirstData } from '../first-data.ts';
+import { DataFolder } from './data-folder.ts';
+import { localDataFolder } from './launch.ts';
+import { dataState } from './member-data.ts';
 
 const databaseIn = (folder: string): string => join(folder, 'member', 'snap', 'db');
 

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { pathExists } from '#pki';
-import { readMemberPid, restartRecord } from '../../../dir/pid-files.js';
+import { readMemberPid, restartRecord } from '../../../dir/pid-files.ts';
 
 const pollMs = 500;
 /** A restart that has not started its member after this time was interrupted. */

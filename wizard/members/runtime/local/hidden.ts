@@ -8,10 +8,10 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { httpsUrl } from '../../../plan/address.js';
-import type { Member } from '../../../plan/plan.js';
-import { currentTransport, withTransport } from '../../client/transport.js';
-import type { LaunchCommand } from '../processes.js';
+import { httpsUrl } from '../../../plan/address.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { currentTransport, withTransport } from '../../client/transport.ts';
+import type { LaunchCommand } from '../processes.ts';
 
 const loopback = '127.0.0.1';
 

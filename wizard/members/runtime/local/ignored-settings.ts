@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
 import { readTextIfPresent } from '#pki';
-import { memberFiles, memberFolder } from '../../../dir/layout.js';
-import { effectiveSettings, type Member, type Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { engineFor } from '../../engine/engines.js';
+import { memberFiles, memberFolder } from '../../../dir/layout.ts';
+import { effectiveSettings, type Member, type Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { engineFor } from '../../engine/engines.ts';
 
 const settingNames = (plan: Plan, member: Member): string[] => Object.keys(effectiveSettings(plan, member));
 

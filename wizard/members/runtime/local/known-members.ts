@@ -2,9 +2,9 @@ import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
 import { pathExists } from '#pki';
-import { StateSection } from '../../../dir/state.js';
-import { type Member, peerHostOf } from '../../../plan/plan.js';
-import { logPath } from './member-log.js';
+import { StateSection } from '../../../dir/state.ts';
+import { type Member, peerHostOf } from '../../../plan/plan.ts';
+import { logPath } from './member-log.ts';
 
 // Records which local members have been part of the running cluster, and their addresses. Such a member must not start
 // again without its data: it could vote a second time, and acknowledged writes would be lost.

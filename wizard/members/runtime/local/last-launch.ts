@@ -5,11 +5,11 @@ import { chmod, copyFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import * as z from 'zod';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { runFolder } from '../../../dir/layout.js';
-import { logFilesOf } from '../../../plan/settings-checks.js';
-import { parseJson } from '../../../util/input.js';
-import type { LaunchCommand } from '../processes.js';
-import { lastingSettings } from './start-record.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { logFilesOf } from '../../../plan/settings-checks.ts';
+import { parseJson } from '../../../util/input.ts';
+import type { LaunchCommand } from '../processes.ts';
+import { lastingSettings } from './start-record.ts';
 
 const launchSchema = z.object({
   /** The program, with links resolved. */

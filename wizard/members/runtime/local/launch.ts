@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import type { Variables } from '#templates';
-import { memberDataFolder, memberFolder } from '../../../dir/layout.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { engineFor } from '../../engine/engines.js';
-import { memberSettings } from '../member-settings.js';
-import type { LaunchCommand } from '../processes.js';
+import { memberDataFolder, memberFolder } from '../../../dir/layout.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { memberSettings } from '../member-settings.ts';
+import type { LaunchCommand } from '../processes.ts';
 
 /** The member's data folder; absolute if `dir` is. */
 export const localDataFolder = (

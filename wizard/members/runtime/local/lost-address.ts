@@ -1,14 +1,14 @@
 // Members at an address that this machine no longer has, as on a laptop that has joined another network.
 
-import { readMemberPid } from '../../../dir/pid-files.js';
-import { isUnspecified } from '../../../plan/address.js';
-import { listenAddress, type Member, type Plan, peerHostOf } from '../../../plan/plan.js';
-import { type NextStep, renderCommand, renderHint } from '../../../util/errors/hints.js';
-import { detectHostAddress } from '../../../util/host-address.js';
-import { acceptsConnections } from '../../client/health.js';
-import type { MemberFault } from '../runtime.js';
-import { isForeignAddress } from '../ssh/this-machine.js';
-import { wasMember } from './known-members.js';
+import { readMemberPid } from '../../../dir/pid-files.ts';
+import { isUnspecified } from '../../../plan/address.ts';
+import { listenAddress, type Member, type Plan, peerHostOf } from '../../../plan/plan.ts';
+import { type NextStep, renderCommand, renderHint } from '../../../util/errors/hints.ts';
+import { detectHostAddress } from '../../../util/host-address.ts';
+import { acceptsConnections } from '../../client/health.ts';
+import type { MemberFault } from '../runtime.ts';
+import { isForeignAddress } from '../ssh/this-machine.ts';
+import { wasMember } from './known-members.ts';
 
 /** Whether this machine has lost the member's address. A member that still accepts connections there is behind NAT. */
 export const hasLostAddress = async (member: Member): Promise<boolean> =>

@@ -3,11 +3,11 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { type DataState, dataStateAt } from '../../engine/data-state.js';
-import { engineFor } from '../../engine/engines.js';
-import { localDataFolder } from './launch.js';
-import { findUnmountedDisk } from './mounts.js';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { type DataState, dataStateAt } from '../../engine/data-state.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { localDataFolder } from './launch.ts';
+import { findUnmountedDisk } from './mounts.ts';
 
 export const dataState = (plan: Plan, dir: string, member: Member): Promise<DataState> =>
   dataStateAt(plan, localDataFolder(plan, member, dir));

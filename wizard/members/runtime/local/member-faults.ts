@@ -1,26 +1,26 @@
 import { statfs } from 'node:fs/promises';
-import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../../dir/pid-files.js';
-import { startTimeOf } from '../../../dir/process-identity.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { quorumSize } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command, completeStoreHint } from '../../../util/errors/hints.js';
-import { type DataFacts, withFreeSpace } from '../data-facts.js';
-import { upCommandLine } from '../hints.js';
+import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../../dir/pid-files.ts';
+import { startTimeOf } from '../../../dir/process-identity.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { quorumSize } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command, completeStoreHint } from '../../../util/errors/hints.ts';
+import { type DataFacts, withFreeSpace } from '../data-facts.ts';
+import { upCommandLine } from '../hints.ts';
 import {
   type ExitReason,
   hostRemedy,
   isRejectionOfSettings,
   meansDiskFailure,
   meansLostData,
-} from '../log-patterns.js';
-import type { MemberFault, StopReason } from '../runtime.js';
-import { describeUnmountedDisk } from '../start-preflight.js';
-import { wasMember } from './known-members.js';
-import { localDataFolder } from './launch.js';
-import { lostAddressFault } from './lost-address.js';
-import { dataState, isWritingData, readClusterId, unmountedDiskOf } from './member-data.js';
-import { logPath, readIsolationReason, readLastLoggedError, readLastLogLine } from './member-log.js';
+} from '../log-patterns.ts';
+import type { MemberFault, StopReason } from '../runtime.ts';
+import { describeUnmountedDisk } from '../start-preflight.ts';
+import { wasMember } from './known-members.ts';
+import { localDataFolder } from './launch.ts';
+import { lostAddressFault } from './lost-address.ts';
+import { dataState, isWritingData, readClusterId, unmountedDiskOf } from './member-data.ts';
+import { logPath, readIsolationReason, readLastLoggedError, readLastLogLine } from './member-log.ts';
 
 /** The command for a member whose data is lost. A single member has no others to copy it from, and needs a backup. */
 const lostDataCommand = ({ members }: Plan, name: string): string =>

@@ -1,9 +1,9 @@
 import { appendFile, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { runFolder } from '../../../dir/layout.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { type ExitReason, finalError, formatLogLines, logFileHeading, plainLine } from '../log-patterns.js';
-import { readLaunch } from './last-launch.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { type ExitReason, finalError, formatLogLines, logFileHeading, plainLine } from '../log-patterns.ts';
+import { readLaunch } from './last-launch.ts';
 
 // Reads from a member's log why it exited. The log has JSON lines, and at its end the error in plain text.
 

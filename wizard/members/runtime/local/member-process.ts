@@ -2,8 +2,8 @@ import type { ChildProcess } from 'node:child_process';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ensureFolder, privateMode } from '#pki';
-import { runFolder } from '../../../dir/layout.js';
-import { chownTree, foreignOwner } from '../../../dir/ownership.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { chownTree, foreignOwner } from '../../../dir/ownership.ts';
 import {
   isStopping,
   membersWithPidFiles,
@@ -13,19 +13,19 @@ import {
   removePidFiles,
   requireLocalPid,
   requireLocalPids,
-} from '../../../dir/pid-files.js';
-import { processIdentity } from '../../../dir/process-identity.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command, completeStoreHint } from '../../../util/errors/hints.js';
-import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.js';
-import type { LaunchCommand } from '../processes.js';
-import { spawnDetached, stopProcess } from '../processes.js';
-import { stopEndDateProcess } from './end-date-process.js';
-import { hiddenLaunch } from './hidden.js';
-import { readLaunch, recordLaunch } from './last-launch.js';
-import { logPath, readExitReason } from './member-log.js';
-import { recordStart } from './start-record.js';
+} from '../../../dir/pid-files.ts';
+import { processIdentity } from '../../../dir/process-identity.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command, completeStoreHint } from '../../../util/errors/hints.ts';
+import { type ExitReason, hostRemedy, meansLostData } from '../log-patterns.ts';
+import type { LaunchCommand } from '../processes.ts';
+import { spawnDetached, stopProcess } from '../processes.ts';
+import { stopEndDateProcess } from './end-date-process.ts';
+import { hiddenLaunch } from './hidden.ts';
+import { readLaunch, recordLaunch } from './last-launch.ts';
+import { logPath, readExitReason } from './member-log.ts';
+import { recordStart } from './start-record.ts';
 
 /** A member process that this process started, and which outlives it unless stopped. */
 export interface StartedMember {

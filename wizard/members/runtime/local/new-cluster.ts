@@ -1,13 +1,13 @@
 // Checks the etcd on this machine before it gets a new cluster.
 
-import { isAdopted } from '../../../dir/adoption.js';
-import { readAppliedPlan } from '../../../dir/plan-store.js';
-import type { Session } from '../../../dir/session.js';
-import type { Plan } from '../../../plan/plan.js';
-import { engineFor } from '../../engine/engines.js';
-import { fixedLocalEtcd, refuseFlawedEtcd } from '../../engine/flawed-etcd.js';
-import { wasMember } from './known-members.js';
-import { dataState } from './member-data.js';
+import { isAdopted } from '../../../dir/adoption.ts';
+import { readAppliedPlan } from '../../../dir/plan-store.ts';
+import type { Session } from '../../../dir/session.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { fixedLocalEtcd, refuseFlawedEtcd } from '../../engine/flawed-etcd.ts';
+import { wasMember } from './known-members.ts';
+import { dataState } from './member-data.ts';
 
 type Site = Pick<Session, 'dir' | 'confirmRisk'> & { readonly plan: Plan };
 

@@ -3,10 +3,10 @@
 
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { portalFolder } from '../../../dir/layout.js';
-import { dirOfProcess } from '../../../dir/pid-files.js';
-import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../../dir/process-identity.js';
-import { stopProcess } from '../processes.js';
+import { portalFolder } from '../../../dir/layout.ts';
+import { dirOfProcess } from '../../../dir/pid-files.ts';
+import { type ProcessIdentity, processIdentity, readProcessEnv } from '../../../dir/process-identity.ts';
+import { stopProcess } from '../processes.ts';
 
 export interface Orphan {
   /** The member's name, or undefined for the portal. */

@@ -2,20 +2,20 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { restoredFolder } from '../../../dir/layout.js';
-import { readMemberPid } from '../../../dir/pid-files.js';
-import type { Session } from '../../../dir/session.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { engineFor } from '../../engine/engines.js';
-import { requireReadableData } from '../../engine/restored-data.js';
-import type { MinorChange, PreflightContext } from '../driver.js';
-import { checkStarts, requireStartable } from '../start-preflight.js';
-import { planWithCurrentAddresses } from './addresses.js';
-import { ignoredSettingWarnings } from './ignored-settings.js';
-import { unmountedDiskOf } from './member-data.js';
-import { readStoredVersion } from './stored-version.js';
-import { findUnpreparedData } from './unprepared-data.js';
+import { restoredFolder } from '../../../dir/layout.ts';
+import { readMemberPid } from '../../../dir/pid-files.ts';
+import type { Session } from '../../../dir/session.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { requireReadableData } from '../../engine/restored-data.ts';
+import type { MinorChange, PreflightContext } from '../driver.ts';
+import { checkStarts, requireStartable } from '../start-preflight.ts';
+import { planWithCurrentAddresses } from './addresses.ts';
+import { ignoredSettingWarnings } from './ignored-settings.ts';
+import { unmountedDiskOf } from './member-data.ts';
+import { readStoredVersion } from './stored-version.ts';
+import { findUnpreparedData } from './unprepared-data.ts';
 
 /**
  * Checks that these members can start with the engine that is installed now.

@@ -1,20 +1,20 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
-import { runFolder } from '../../../dir/layout.js';
-import { waitOptions } from '../../../dir/session.js';
-import type { Member } from '../../../plan/plan.js';
-import { quorumSize } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { withRootClient } from '../../client/client.js';
-import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.js';
-import { withAdvancingLog } from '../../client/idle-log.js';
-import { updatePeerUrls } from '../../client/membership.js';
-import type { MemberFault } from '../runtime.js';
-import type { UpOptions } from './checks.js';
-import { diagnoseMembers, faultFromError, stalledFault, tooFewMembersError } from './member-faults.js';
-import type { StartedMember } from './member-process.js';
+import { runFolder } from '../../../dir/layout.ts';
+import { waitOptions } from '../../../dir/session.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { quorumSize } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { withRootClient } from '../../client/client.ts';
+import { checkHealth, healthPollIntervalMs, healthTimeoutMs } from '../../client/health.ts';
+import { withAdvancingLog } from '../../client/idle-log.ts';
+import { updatePeerUrls } from '../../client/membership.ts';
+import type { MemberFault } from '../runtime.ts';
+import type { UpOptions } from './checks.ts';
+import { diagnoseMembers, faultFromError, stalledFault, tooFewMembersError } from './member-faults.ts';
+import type { StartedMember } from './member-process.ts';
 
 /**
  * Waits until the started members respond, and then calls `applyAccess` to apply users and roles.

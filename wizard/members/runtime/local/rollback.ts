@@ -1,12 +1,12 @@
 // Keeps what a local member ran with while it is restarted, so that a failed restart can be undone.
 
 import { isDeepStrictEqual } from 'node:util';
-import { readMemberPid } from '../../../dir/pid-files.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import type { LaunchCommand } from '../processes.js';
-import { keepProgram, readLaunch } from './last-launch.js';
-import { buildLaunchCommand } from './launch.js';
-import { lastingSettings } from './start-record.js';
+import { readMemberPid } from '../../../dir/pid-files.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import type { LaunchCommand } from '../processes.ts';
+import { keepProgram, readLaunch } from './last-launch.ts';
+import { buildLaunchCommand } from './launch.ts';
+import { lastingSettings } from './start-record.ts';
 
 export interface Fallback {
   /** What the restart changes. A new release may come with new settings. */

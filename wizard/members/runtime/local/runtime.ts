@@ -1,33 +1,33 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { listFolder } from '#pki';
-import { isAdopted } from '../../../dir/adoption.js';
-import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../../dir/layout.js';
-import { readMemberPid, requireLocalPid } from '../../../dir/pid-files.js';
-import { moveToRetired } from '../../../dir/set-aside.js';
-import { isLoopback, urlHost } from '../../../plan/address.js';
-import { localPorts, type Member, type Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { upCommandLine } from '../hints.js';
-import { settingsFile } from '../member-settings.js';
-import { checkPorts } from '../ports.js';
-import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.js';
-import { moveIntoDirHint } from './adopted.js';
-import { rejectIfCopyIsRunning } from './copies.js';
-import { DataFolder } from './data-folder.js';
-import { startEndDateProcess } from './end-date-process.js';
-import { refuseIgnoredSettings } from './ignored-settings.js';
-import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.js';
-import { localDataFolder, localSettings } from './launch.js';
-import { dataState } from './member-data.js';
-import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.js';
-import { logPath, readLogTail } from './member-log.js';
-import { stopMember } from './member-process.js';
-import { checkNewLocalCluster } from './new-cluster.js';
-import { unloadedChangeScopes } from './start-record.js';
+import { isAdopted } from '../../../dir/adoption.ts';
+import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../../dir/layout.ts';
+import { readMemberPid, requireLocalPid } from '../../../dir/pid-files.ts';
+import { moveToRetired } from '../../../dir/set-aside.ts';
+import { isLoopback, urlHost } from '../../../plan/address.ts';
+import { localPorts, type Member, type Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { upCommandLine } from '../hints.ts';
+import { settingsFile } from '../member-settings.ts';
+import { checkPorts } from '../ports.ts';
+import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
+import { moveIntoDirHint } from './adopted.ts';
+import { rejectIfCopyIsRunning } from './copies.ts';
+import { DataFolder } from './data-folder.ts';
+import { startEndDateProcess } from './end-date-process.ts';
+import { refuseIgnoredSettings } from './ignored-settings.ts';
+import { forgetMember, knownAddress, rememberMembers, wasMember } from './known-members.ts';
+import { localDataFolder, localSettings } from './launch.ts';
+import { dataState } from './member-data.ts';
+import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.ts';
+import { logPath, readLogTail } from './member-log.ts';
+import { stopMember } from './member-process.ts';
+import { checkNewLocalCluster } from './new-cluster.ts';
+import { unloadedChangeScopes } from './start-record.ts';
 
 const localTexts = ({ members }: Plan): RuntimeTexts => ({
   start: command('up'),
@@ -112,9 +112,9 @@ function driverOf(plan: Plan): MemberDriver {
     describeCrlCopies: async () => [],
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
     checkNewCluster: (session) => checkNewLocalCluster({ ...session, plan }),
-    openRollout: async (session, request) => new (await import('./driver.js')).LocalDriver(session, plan, request),
+    openRollout: async (session, request) => new (await import('./driver.ts')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
-    readInstalledVersions: async ({ dir }) => (await import('./stored-version.js')).readLocalVersions(plan, dir),
+    readInstalledVersions: async ({ dir }) => (await import('./stored-version.ts')).readLocalVersions(plan, dir),
     stoppedMembers,
     startedMembers,
     async forgetMembers(dir, names) {
@@ -127,7 +127,7 @@ function driverOf(plan: Plan): MemberDriver {
     foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
     diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
     async prepareMember(session, member) {
-      await (await import('./preflight.js')).requireLocalStart(session, plan, [member], { joining: [member.name] });
+      await (await import('./preflight.ts')).requireLocalStart(session, plan, [member], { joining: [member.name] });
       // Skip the check if a member with that name is running, because it may be using the ports itself.
       if ((await requireLocalPid(session.dir, member.name)) === undefined) await checkPorts([member]);
     },

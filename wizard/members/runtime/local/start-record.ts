@@ -5,12 +5,12 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
-import { runFolder } from '../../../dir/layout.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { engineFor } from '../../engine/engines.js';
-import type { ChangeScope } from '../driver.js';
-import { readWrittenMember } from '../written.js';
-import { localSettings } from './launch.js';
+import { runFolder } from '../../../dir/layout.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { engineFor } from '../../engine/engines.ts';
+import type { ChangeScope } from '../driver.ts';
+import { readWrittenMember } from '../written.ts';
+import { localSettings } from './launch.ts';
 
 const recordPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.started`);
 

@@ -1,15 +1,15 @@
 // Compares the data of stopped members with the etcd in PATH.
 
 import { relative } from 'node:path';
-import { readMemberPid } from '../../../dir/pid-files.js';
-import type { Session } from '../../../dir/session.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { engineFor } from '../../engine/engines.js';
-import { dataMinorOf, minorOf } from '../../engine/etcd-upgrades.js';
-import type { InstalledVersions } from '../member-versions.js';
-import { DataFolder } from './data-folder.js';
-import { localDataFolder } from './launch.js';
+import { readMemberPid } from '../../../dir/pid-files.ts';
+import type { Session } from '../../../dir/session.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { dataMinorOf, minorOf } from '../../engine/etcd-upgrades.ts';
+import type { InstalledVersions } from '../member-versions.ts';
+import { DataFolder } from './data-folder.ts';
+import { localDataFolder } from './launch.ts';
 
 /** Returns the cluster version in the data of a stopped etcd member. Undefined for any other member. */
 export async function readStoredVersion(plan: Plan, dir: string, member: Member): Promise<string | undefined> {

@@ -1,8 +1,8 @@
-import type { Member, Plan } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { limitsReplay, minorOf, panicsAt } from '../../engine/etcd-upgrades.js';
-import type { Remedy } from '../start-preflight.js';
-import { localDataFolder } from './launch.js';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { limitsReplay, minorOf, panicsAt } from '../../engine/etcd-upgrades.ts';
+import type { Remedy } from '../start-preflight.ts';
+import { localDataFolder } from './launch.ts';
 
 /**
  * Returns why this version of etcd would panic at the log of a stopped member. Only the previous version can make the

@@ -3,9 +3,9 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { pipeline } from 'node:stream/promises';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { escapeInvisible } from '../../../util/format.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { escapeInvisible } from '../../../util/format.ts';
 
 /** How commands reach a host. */
 export interface Channel {

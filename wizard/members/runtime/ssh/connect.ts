@@ -1,8 +1,8 @@
 // Connects to several hosts at once.
 
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { HostConnection } from './connection.js';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { HostConnection } from './connection.ts';
 
 interface Connectable {
   readonly connection: HostConnection;

@@ -2,9 +2,9 @@
 
 import pRetry from 'p-retry';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
-import { WizardError } from '../../../util/errors/errors.js';
-import { type Channel, collectText, type RunOptions, runOnChannel } from './channel.js';
-import { explainMissingShell, isDroppedConnection, isProxyFailure, withOutput } from './failures.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { type Channel, collectText, type RunOptions, runOnChannel } from './channel.ts';
+import { explainMissingShell, isDroppedConnection, isProxyFailure, withOutput } from './failures.ts';
 
 export interface ConnectionOptions {
   /** Prints a line for `--debug`. */

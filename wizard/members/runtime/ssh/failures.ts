@@ -1,8 +1,8 @@
 // Explains a failed login. The messages of ssh and the server are always shown, because no list of causes is complete.
 
 import { quoteShellIfNeeded } from '#templates';
-import type { Finding } from '../../../util/errors/finding.js';
-import { escapeInvisible } from '../../../util/format.js';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { escapeInvisible } from '../../../util/format.ts';
 
 /** How many of the last output lines to show. A login banner can be long, and the reason comes after it. */
 const maxLines = 8;

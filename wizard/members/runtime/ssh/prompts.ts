@@ -9,8 +9,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import pLimit from 'p-limit';
 import { quoteShell } from '#templates';
-import { escapeInvisible } from '../../../util/format.js';
-import { collectText } from './channel.js';
+import { escapeInvisible } from '../../../util/format.ts';
+import { collectText } from './channel.ts';
 
 interface Prompt {
   readonly text: string;

@@ -5,15 +5,15 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { hostScript } from '#templates';
-import type { Session } from '../../../dir/session.js';
-import type { Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { escapeInvisible } from '../../../util/format.js';
-import type { RunOptions } from './channel.js';
-import type { HostConnection } from './connection.js';
-import type { SshTarget } from './ssh.js';
-import { connectionTo } from './ssh-pool.js';
-import { ownAddresses } from './this-machine.js';
+import type { Session } from '../../../dir/session.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import type { RunOptions } from './channel.ts';
+import type { HostConnection } from './connection.ts';
+import type { SshTarget } from './ssh.ts';
+import { connectionTo } from './ssh-pool.ts';
+import { ownAddresses } from './this-machine.ts';
 
 export type RootShell = Pick<HostConnection, 'destination' | 'run'>;
 

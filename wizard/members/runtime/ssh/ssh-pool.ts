@@ -6,13 +6,13 @@ import { mkdtempSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { dropConnections, withTransport } from '../../client/transport.js';
-import { PortForwards } from '../kubectl/port-forwards.js';
-import { type ConnectionOptions, HostConnection } from './connection.js';
-import { SshPrompts } from './prompts.js';
-import { SshChannel, type SshPlan, type SshTarget, sshArguments } from './ssh.js';
-import { localChannel, runsOnThisMachine } from './this-machine.js';
-import { Tunnels } from './tunnels.js';
+import { dropConnections, withTransport } from '../../client/transport.ts';
+import { PortForwards } from '../kubectl/port-forwards.ts';
+import { type ConnectionOptions, HostConnection } from './connection.ts';
+import { SshPrompts } from './prompts.ts';
+import { SshChannel, type SshPlan, type SshTarget, sshArguments } from './ssh.ts';
+import { localChannel, runsOnThisMachine } from './this-machine.ts';
+import { Tunnels } from './tunnels.ts';
 
 export interface PoolOptions extends ConnectionOptions {
   readonly signal: AbortSignal;

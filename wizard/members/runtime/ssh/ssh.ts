@@ -6,10 +6,10 @@ import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
 import { promisify } from 'node:util';
-import type { Member, Plan } from '../../../plan/plan.js';
-import type { Channel } from './channel.js';
-import { explainSshFailure, isRefusedLogin } from './failures.js';
-import type { SshPrompts } from './prompts.js';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import type { Channel } from './channel.ts';
+import { explainSshFailure, isRefusedLogin } from './failures.ts';
+import type { SshPrompts } from './prompts.ts';
 
 export type SshTarget = Pick<Member, 'name' | 'host' | 'ssh' | 'local' | 'listen'>;
 

@@ -2,18 +2,18 @@
 
 import { lookup } from 'node:dns/promises';
 import { hostScript } from '#templates';
-import type { Session } from '../../../dir/session.js';
-import { canonicalHost, isIpAddress } from '../../../plan/address.js';
-import { chooseAddresses, type ServerNetwork } from '../../../plan/server-addresses.js';
-import type { ServerList, TypedServer } from '../../../plan/server-list.js';
-import { mapConcurrent } from '../../../util/concurrent.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { asHostError, connectAll } from './connect.js';
-import type { HostConnection } from './connection.js';
-import { readFactLines } from './fact-lines.js';
-import { SshChannel } from './ssh.js';
-import { connectionTo } from './ssh-pool.js';
-import { isOwnHost, ownAddresses } from './this-machine.js';
+import type { Session } from '../../../dir/session.ts';
+import { canonicalHost, isIpAddress } from '../../../plan/address.ts';
+import { chooseAddresses, type ServerNetwork } from '../../../plan/server-addresses.ts';
+import type { ServerList, TypedServer } from '../../../plan/server-list.ts';
+import { mapConcurrent } from '../../../util/concurrent.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { asHostError, connectAll } from './connect.ts';
+import type { HostConnection } from './connection.ts';
+import { readFactLines } from './fact-lines.ts';
+import { SshChannel } from './ssh.ts';
+import { connectionTo } from './ssh-pool.ts';
+import { isOwnHost, ownAddresses } from './this-machine.ts';
 
 export interface ServerFacts extends ServerNetwork {
   /** The server as the user typed it, or `this machine`. */

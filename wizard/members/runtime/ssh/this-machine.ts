@@ -2,9 +2,9 @@
 
 import { spawn } from 'node:child_process';
 import { hostname, networkInterfaces } from 'node:os';
-import { canonicalHost, isIpAddress, isLoopback, isUnspecified } from '../../../plan/address.js';
-import type { Member } from '../../../plan/plan.js';
-import type { Channel } from './channel.js';
+import { canonicalHost, isIpAddress, isLoopback, isUnspecified } from '../../../plan/address.ts';
+import type { Member } from '../../../plan/plan.ts';
+import type { Channel } from './channel.ts';
 
 export const ownAddresses = (): readonly string[] =>
   Object.values(networkInterfaces()).flatMap((each = []) => each.map(({ address }) => address));

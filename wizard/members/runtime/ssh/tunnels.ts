@@ -1,11 +1,11 @@
 // Sends requests to the store through SSH when this machine can reach no member directly, as behind a bastion host.
 // Requests to a separate peer network always go through SSH.
 
-import { isUnspecified, urlHost } from '../../../plan/address.js';
-import { hasPeerNetwork, listenAddress, type Member, peerHostOf, peerListenAddress } from '../../../plan/plan.js';
-import { tryConnect } from '../../client/transport.js';
-import type { HostConnection } from './connection.js';
-import { SshChannel } from './ssh.js';
+import { isUnspecified, urlHost } from '../../../plan/address.ts';
+import { hasPeerNetwork, listenAddress, type Member, peerHostOf, peerListenAddress } from '../../../plan/plan.ts';
+import { tryConnect } from '../../client/transport.ts';
+import type { HostConnection } from './connection.ts';
+import { SshChannel } from './ssh.ts';
 
 interface Target {
   readonly member: Member;

@@ -1,12 +1,12 @@
 // Compares the objects in Kubernetes with the plan. Pure.
 
-import { defaultKubernetes } from '../../../plan/kubernetes-schema.js';
-import { type Member, type Plan, quorumSize } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { valueAt } from '../../../util/input.js';
-import { manualPath } from '../../../version.js';
-import { kubectlCommand } from '../kubectl/kubectl.js';
+import { defaultKubernetes } from '../../../plan/kubernetes-schema.ts';
+import { type Member, type Plan, quorumSize } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { valueAt } from '../../../util/input.ts';
+import { manualPath } from '../../../version.ts';
+import { kubectlCommand } from '../kubectl/kubectl.ts';
 
 const newClusterHint =
   'restore a snapshot; or, for a new and empty cluster, remove joins: true from the plan and apply it';

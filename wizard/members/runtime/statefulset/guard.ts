@@ -3,16 +3,16 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { crlFileName, memberFiles, pkiFolder } from '../../../dir/layout.js';
-import { ownCasIn } from '../../../dir/trusted-cas.js';
-import { namespaceOf } from '../../../plan/namespace.js';
-import type { Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { valueAt } from '../../../util/input.js';
-import { detectConflicts } from '../hosts/conflicts.js';
-import { getObjects, kubectlCommand } from '../kubectl/kubectl.js';
-import type { GuardOptions } from '../runtime.js';
-import { volumeWarnings } from './findings.js';
+import { crlFileName, memberFiles, pkiFolder } from '../../../dir/layout.ts';
+import { ownCasIn } from '../../../dir/trusted-cas.ts';
+import { namespaceOf } from '../../../plan/namespace.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { valueAt } from '../../../util/input.ts';
+import { detectConflicts } from '../hosts/conflicts.ts';
+import { getObjects, kubectlCommand } from '../kubectl/kubectl.ts';
+import type { GuardOptions } from '../runtime.ts';
+import { volumeWarnings } from './findings.ts';
 
 /**
  * Checks that the Secret in Kubernetes, if there is one, belongs to DIR and is not newer.

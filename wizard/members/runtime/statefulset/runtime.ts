@@ -3,20 +3,20 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { podNameMarker, quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
-import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../../dir/layout.js';
-import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.js';
-import { namespaceOf } from '../../../plan/namespace.js';
-import { type Member, metricsPort, type Plan } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { manualPath } from '../../../version.js';
-import { engineFor } from '../../engine/engines.js';
-import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.js';
-import { memberSettings } from '../member-settings.js';
-import { checkNewPods } from '../new-pods.js';
-import { podImage } from '../planned-release.js';
-import type { Runtime, RuntimeTexts } from '../runtime.js';
-import { unmanagedRuntime } from '../unmanaged.js';
-import { podFaults } from './findings.js';
+import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../../dir/layout.ts';
+import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.ts';
+import { namespaceOf } from '../../../plan/namespace.ts';
+import { type Member, metricsPort, type Plan } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { manualPath } from '../../../version.ts';
+import { engineFor } from '../../engine/engines.ts';
+import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.ts';
+import { memberSettings } from '../member-settings.ts';
+import { checkNewPods } from '../new-pods.ts';
+import { podImage } from '../planned-release.ts';
+import type { Runtime, RuntimeTexts } from '../runtime.ts';
+import { unmanagedRuntime } from '../unmanaged.ts';
+import { podFaults } from './findings.ts';
 
 const secretFolder = '/etc/quorate';
 const volumeFolder = '/var/lib/quorate';
@@ -91,7 +91,7 @@ async function updateSecret(plan: Plan, dir: string): Promise<void> {
   const content = statefulSetSecret({ name: plan.cluster.name, namespace: namespaceOf(plan) }, new Map(files));
   const before = await readTextIfPresent(path);
   // Check before writing the first Secret, because `init` has no plan yet when the command's guard runs.
-  if (before === undefined) await (await import('./guard.js')).requireOwnSecret(plan, dir);
+  if (before === undefined) await (await import('./guard.ts')).requireOwnSecret(plan, dir);
   if (content !== before) await replaceFile(path, content, privateMode);
 }
 
@@ -167,9 +167,9 @@ export function statefulSetRuntime(plan: Plan): Runtime {
     driver: {
       ...driver,
       checkNewCluster: (session) => checkNewPods(plan, session),
-      requireNoOtherInstallation: async (dir) => (await import('./guard.js')).requireOwnSecret(plan, dir),
+      requireNoOtherInstallation: async (dir) => (await import('./guard.ts')).requireOwnSecret(plan, dir),
       async guard(options, run) {
-        if (options.hosts !== 'none') await (await import('./guard.js')).checkInstallation(plan, options);
+        if (options.hosts !== 'none') await (await import('./guard.ts')).checkInstallation(plan, options);
         return run();
       },
       async diagnose(_dir, silent) {

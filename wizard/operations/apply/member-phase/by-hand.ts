@@ -1,8 +1,8 @@
 // Finds changes on the hosts that Quorate did not make. Pure.
 
-import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../members/runtime/driver.js';
-import type { Change } from '../../edits/change.js';
-import { automaticChange, manualChange } from '../../edits/change.js';
+import { type FileChange, type HostObstacle, type MemberFacts, missingFile } from '../../../members/runtime/driver.ts';
+import type { Change } from '../../edits/change.ts';
+import { automaticChange, manualChange } from '../../edits/change.ts';
 
 export interface WorkByHand {
   readonly changes: readonly Change[];

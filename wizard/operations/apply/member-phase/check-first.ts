@@ -1,12 +1,12 @@
-import { type ApplyStep, computePendingSteps } from '../../../artifacts/apply.js';
-import { warnsOfDamagedKits } from '../../../artifacts/damaged-kits.js';
-import type { PlannedRollout } from '../../../members/rollout/rollout.js';
-import type { Workspace } from '../../../members/workspace.js';
-import type { Member } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { DeployOptions } from '../../deploy/deploy.js';
-import { deployWithTakeover } from '../../takeover/takeover.js';
-import { stepsOfMember } from './phase.js';
+import { type ApplyStep, computePendingSteps } from '../../../artifacts/apply.ts';
+import { warnsOfDamagedKits } from '../../../artifacts/damaged-kits.ts';
+import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { DeployOptions } from '../../deploy/deploy.ts';
+import { deployWithTakeover } from '../../takeover/takeover.ts';
+import { stepsOfMember } from './phase.ts';
 
 export interface RolloutPreview {
   readonly rollout: PlannedRollout;

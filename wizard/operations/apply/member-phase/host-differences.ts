@@ -1,13 +1,13 @@
 // Lists how the hosts' settings and files differ from the plan. Pure.
 
-import { formatRelease, type ReleaseName } from '../../../members/packaging/release.js';
-import type { MemberFacts } from '../../../members/runtime/driver.js';
-import { formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.js';
-import { formatNames } from '../../../util/format.js';
-import { groupsOf } from '../../../util/groups.js';
-import { automaticChange, type Change } from '../../edits/change.js';
-import type { LiveMembers } from '../../member-state/live.js';
-import { describeRestarts } from './phase.js';
+import { formatRelease, type ReleaseName } from '../../../members/packaging/release.ts';
+import type { MemberFacts } from '../../../members/runtime/driver.ts';
+import { formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.ts';
+import { formatNames } from '../../../util/format.ts';
+import { groupsOf } from '../../../util/groups.ts';
+import { automaticChange, type Change } from '../../edits/change.ts';
+import type { LiveMembers } from '../../member-state/live.ts';
+import { describeRestarts } from './phase.ts';
 
 /** One difference on one member's host. Members whose differences are otherwise equal share a line of the list. */
 interface Difference {

@@ -1,28 +1,28 @@
 // The member phase of an apply, for members on hosts that Quorate reaches over SSH.
 
 import { basename } from 'node:path';
-import type { ApplyStep } from '../../../artifacts/apply.js';
-import { recordApplied } from '../../../dir/record-write.js';
-import type { PlannedRollout } from '../../../members/rollout/rollout.js';
-import type { MemberFacts, RolloutStep } from '../../../members/runtime/driver.js';
-import type { PendingChange } from '../../../members/runtime/runtime.js';
-import type { Workspace } from '../../../members/workspace.js';
-import type { Member } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { deploy, describeDowngrades } from '../../deploy/deploy.js';
-import { findDataLeftBehind } from '../../deploy/left-behind.js';
-import { importOtherCaRevocations } from '../../deploy/recover.js';
-import type { Change } from '../../edits/change.js';
-import { automaticChange, isAutomatic, manualChange, refusedChange } from '../../edits/change.js';
-import type { LiveMembers } from '../../member-state/live.js';
-import { deployWithTakeover } from '../../takeover/takeover.js';
-import { findWorkByHand, type WorkByHand } from './by-hand.js';
-import { checkHostsFirst, unrenderedFiles } from './check-first.js';
-import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.js';
-import type { ChangeList, ListOptions, MemberPhase } from './phase.js';
-import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './phase.js';
-import { compareEtcdVersion } from './running-version.js';
+import type { ApplyStep } from '../../../artifacts/apply.ts';
+import { recordApplied } from '../../../dir/record-write.ts';
+import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
+import type { MemberFacts, RolloutStep } from '../../../members/runtime/driver.ts';
+import type { PendingChange } from '../../../members/runtime/runtime.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { deploy, describeDowngrades } from '../../deploy/deploy.ts';
+import { findDataLeftBehind } from '../../deploy/left-behind.ts';
+import { importOtherCaRevocations } from '../../deploy/recover.ts';
+import type { Change } from '../../edits/change.ts';
+import { automaticChange, isAutomatic, manualChange, refusedChange } from '../../edits/change.ts';
+import type { LiveMembers } from '../../member-state/live.ts';
+import { deployWithTakeover } from '../../takeover/takeover.ts';
+import { findWorkByHand, type WorkByHand } from './by-hand.ts';
+import { checkHostsFirst, unrenderedFiles } from './check-first.ts';
+import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.ts';
+import type { ChangeList, ListOptions, MemberPhase } from './phase.ts';
+import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './phase.ts';
+import { compareEtcdVersion } from './running-version.ts';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
   ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),

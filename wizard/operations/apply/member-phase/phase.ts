@@ -1,21 +1,21 @@
 // The interface of an apply's member phase, which depends on how Quorate controls the members.
 
-import type { LiveAccess } from '../../../access/drift.js';
-import type { Verification } from '../../../access/probes/verification.js';
-import type { ApplyStep } from '../../../artifacts/apply.js';
-import { memberTree } from '../../../dir/layout.js';
-import type { VersionComparison } from '../../../members/engine/version-comparison.js';
-import type { ReleaseOptions } from '../../../members/packaging/release.js';
-import { describePreparations } from '../../../members/rollout/describe.js';
-import type { MinorChange } from '../../../members/runtime/driver.js';
-import type { Workspace } from '../../../members/workspace.js';
-import type { Member, Plan } from '../../../plan/plan.js';
-import { quorumSize } from '../../../plan/plan.js';
-import type { WizardError } from '../../../util/errors/errors.js';
-import type { Deployment, DeployOptions } from '../../deploy/deploy.js';
-import type { Change } from '../../edits/change.js';
-import { automaticChange, manualChange } from '../../edits/change.js';
-import type { LiveMembers } from '../../member-state/live.js';
+import type { LiveAccess } from '../../../access/drift.ts';
+import type { Verification } from '../../../access/probes/verification.ts';
+import type { ApplyStep } from '../../../artifacts/apply.ts';
+import { memberTree } from '../../../dir/layout.ts';
+import type { VersionComparison } from '../../../members/engine/version-comparison.ts';
+import type { ReleaseOptions } from '../../../members/packaging/release.ts';
+import { describePreparations } from '../../../members/rollout/describe.ts';
+import type { MinorChange } from '../../../members/runtime/driver.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
+import { quorumSize } from '../../../plan/plan.ts';
+import type { WizardError } from '../../../util/errors/errors.ts';
+import type { Deployment, DeployOptions } from '../../deploy/deploy.ts';
+import type { Change } from '../../edits/change.ts';
+import { automaticChange, manualChange } from '../../edits/change.ts';
+import type { LiveMembers } from '../../member-state/live.ts';
 
 export interface ListOptions {
   /** How thorough the comparison is. `quick` does not log in to hosts or test passwords. */

@@ -3,14 +3,14 @@
 import * as z from 'zod';
 import { withTimeout } from '#cluster';
 import { flagToEnvName } from '#cluster/settings';
-import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.js';
-import { responseTimeoutMs } from '../../../members/client/health.js';
-import { fetchPage, type TlsCredentials } from '../../../members/client/pages.js';
-import { rootTls } from '../../../members/client/versions.js';
-import type { Workspace } from '../../../members/workspace.js';
-import { clientUrl, type Member } from '../../../plan/plan.js';
-import { parseJson } from '../../../util/input.js';
-import { describeDifferentSettings } from '../../member-state/changed-settings.js';
+import { quotaGauge, scrapeMetrics } from '../../../doctor/metrics.ts';
+import { responseTimeoutMs } from '../../../members/client/health.ts';
+import { fetchPage, type TlsCredentials } from '../../../members/client/pages.ts';
+import { rootTls } from '../../../members/client/versions.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { clientUrl, type Member } from '../../../plan/plan.ts';
+import { parseJson } from '../../../util/input.ts';
+import { describeDifferentSettings } from '../../member-state/changed-settings.ts';
 
 export interface RunningSettings {
   /** The plan's settings that the member does not run with, such as `log-level debug`. */

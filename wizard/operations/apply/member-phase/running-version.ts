@@ -1,21 +1,21 @@
 // Compares the version that a member reports with the one that it is meant to run.
 
 import coerce from 'semver/functions/coerce.js';
-import type { RespondingMember } from '../../../members/client/survey.js';
-import { quorateVersions } from '../../../members/client/versions.js';
+import type { RespondingMember } from '../../../members/client/survey.ts';
+import { quorateVersions } from '../../../members/client/versions.ts';
 import {
   checkUpgrade,
   findRejectedSettings,
   manualPreparations,
   minorOf,
   preparationsFor,
-} from '../../../members/engine/etcd-upgrades.js';
-import { imageVersion } from '../../../members/runtime/host-layout.js';
-import { podImage } from '../../../members/runtime/planned-release.js';
-import type { Workspace } from '../../../members/workspace.js';
-import { effectiveSettings, type Plan, plannedEtcdVersion } from '../../../plan/plan.js';
-import { version } from '../../../version.js';
-import { type Change, manualChange, refusedChange } from '../../edits/change.js';
+} from '../../../members/engine/etcd-upgrades.ts';
+import { imageVersion } from '../../../members/runtime/host-layout.ts';
+import { podImage } from '../../../members/runtime/planned-release.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { effectiveSettings, type Plan, plannedEtcdVersion } from '../../../plan/plan.ts';
+import { version } from '../../../version.ts';
+import { type Change, manualChange, refusedChange } from '../../edits/change.ts';
 
 /**
  * Returns the etcd version that members should run. Undefined if hosts keep whichever etcd they have, or if the image's

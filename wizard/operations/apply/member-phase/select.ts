@@ -1,8 +1,8 @@
-import type { Workspace } from '../../../members/workspace.js';
-import type { LiveMembers } from '../../member-state/live.js';
-import { localMembers } from './local.js';
-import { manualMembers } from './manual.js';
-import type { MemberPhase } from './phase.js';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { LiveMembers } from '../../member-state/live.ts';
+import { localMembers } from './local.ts';
+import { manualMembers } from './manual.ts';
+import type { MemberPhase } from './phase.ts';
 
 /**
  * Selects the member phase for local processes, for hosts over SSH, or for members that the user updates. A running
@@ -13,5 +13,5 @@ export async function memberPhaseOf({ dir, runtime: { driver } }: Workspace, liv
   if (manager === 'local') return localMembers;
   const isNew = driver.control === 'ssh' && live.serving.length === 0;
   const isOwn = (manager === 'ssh' || isNew) && (await driver.foreignMembers(dir)).length === 0;
-  return isOwn ? (await import('./hosts.js')).hostMembers : manualMembers;
+  return isOwn ? (await import('./hosts.ts')).hostMembers : manualMembers;
 }

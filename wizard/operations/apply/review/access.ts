@@ -1,19 +1,19 @@
 // Lists who gains and who loses access through the users, roles and administrators of a plan.
 
 import { coversIntervals } from '#cluster';
-import { compareAccess, declaredAccess, type RoleComparison, type UserComparison } from '../../../access/comparison.js';
-import { formatPermissions } from '../../../access/format-keys.js';
-import { formatRole } from '../../../access/preview.js';
-import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.js';
-import { engineFor } from '../../../members/engine/engines.js';
-import { entryPath } from '../../../plan/differences.js';
-import { type Plan, rootUserAndRole, type User, usersOf } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { formatNames, quoteIfNeeded } from '../../../util/format.js';
-import { automaticChange, type Change } from '../../edits/change.js';
-import { userRemoval } from '../access.js';
-import { effectsOnRole, effectsOnUser } from '../access-changes.js';
-import type { ListedChange } from './fields.js';
+import { compareAccess, declaredAccess, type RoleComparison, type UserComparison } from '../../../access/comparison.ts';
+import { formatPermissions } from '../../../access/format-keys.ts';
+import { formatRole } from '../../../access/preview.ts';
+import { effectiveUserPermissions, toUsersAndRoles } from '../../../access/users-and-roles.ts';
+import { engineFor } from '../../../members/engine/engines.ts';
+import { entryPath } from '../../../plan/differences.ts';
+import { type Plan, rootUserAndRole, type User, usersOf } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { formatNames, quoteIfNeeded } from '../../../util/format.ts';
+import { automaticChange, type Change } from '../../edits/change.ts';
+import { userRemoval } from '../access.ts';
+import { effectsOnRole, effectsOnUser } from '../access-changes.ts';
+import type { ListedChange } from './fields.ts';
 
 /** Names everyone to whom the plan gives a role. The list is never cut, because a review must show every gain. */
 function holdersOf(plan: Plan, role: string): readonly string[] {

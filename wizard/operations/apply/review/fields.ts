@@ -1,8 +1,8 @@
 // Describes an edited field by its path alone. Values are left out, because they may be secrets.
 
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { automaticChange, type Change, manualChange } from '../../edits/change.js';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { automaticChange, type Change, manualChange } from '../../edits/change.ts';
 
 export interface ListedChange extends Change {
   /** The paths of the edited fields that this change describes completely. */

@@ -3,19 +3,19 @@
 import { relative } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { parseAllDocuments } from 'yaml';
-import { memberTree } from '../../../dir/layout.js';
-import { listedCas, memberTrustOf } from '../../../dir/trusted-cas.js';
-import { engineFor } from '../../../members/engine/engines.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { compareSettings } from '../../../members/runtime/setting-changes.js';
-import { findPlanField, formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.js';
-import { entryPath } from '../../../plan/differences.js';
-import { clientUrl, type Member, type Plan, peerUrl, plannedEtcdVersion, quorumSize } from '../../../plan/plan.js';
-import { memoizeRecent } from '../../../util/cached.js';
-import { valueAt } from '../../../util/input.js';
-import { automaticChange } from '../../edits/change.js';
-import type { ListedChange } from './fields.js';
-import { membersOnlyIn, runsOnHosts } from './refusals.js';
+import { memberTree } from '../../../dir/layout.ts';
+import { listedCas, memberTrustOf } from '../../../dir/trusted-cas.ts';
+import { engineFor } from '../../../members/engine/engines.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { compareSettings } from '../../../members/runtime/setting-changes.ts';
+import { findPlanField, formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.ts';
+import { entryPath } from '../../../plan/differences.ts';
+import { clientUrl, type Member, type Plan, peerUrl, plannedEtcdVersion, quorumSize } from '../../../plan/plan.ts';
+import { memoizeRecent } from '../../../util/cached.ts';
+import { valueAt } from '../../../util/input.ts';
+import { automaticChange } from '../../edits/change.ts';
+import type { ListedChange } from './fields.ts';
+import { membersOnlyIn, runsOnHosts } from './refusals.ts';
 
 export function listAddedMembers(base: Plan, plan: Plan): readonly ListedChange[] {
   // A new name at the address of a deleted member is a renaming, which is refused.

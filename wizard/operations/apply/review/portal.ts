@@ -1,12 +1,12 @@
 // Lists who gains and who loses access through the portal: groups and accounts of single sign-on, CI jobs, and requests.
 
-import { itemsMissingFrom } from '../../../plan/differences.js';
-import { invitedUsersOf, type JobSettings, type Plan, type PortalSettings } from '../../../plan/plan.js';
-import { toFlowYaml } from '../../../plan/yaml-cuts.js';
-import { escapeInvisible, quoteIfNeeded } from '../../../util/format.js';
-import { automaticChange, type Change } from '../../edits/change.js';
-import { listAdmissionChanges } from '../access-changes.js';
-import type { ListedChange } from './fields.js';
+import { itemsMissingFrom } from '../../../plan/differences.ts';
+import { invitedUsersOf, type JobSettings, type Plan, type PortalSettings } from '../../../plan/plan.ts';
+import { toFlowYaml } from '../../../plan/yaml-cuts.ts';
+import { escapeInvisible, quoteIfNeeded } from '../../../util/format.ts';
+import { automaticChange, type Change } from '../../edits/change.ts';
+import { listAdmissionChanges } from '../access-changes.ts';
+import type { ListedChange } from './fields.ts';
 
 type Admission = Pick<PortalSettings, 'signIn' | 'jobs' | 'requests'>;
 

@@ -1,12 +1,12 @@
 // The edits that `apply` refuses for any existing cluster, as far as two plans show them.
 
-import { otherAccountHint } from '../../../members/runtime/hints.js';
-import { entryPath } from '../../../plan/differences.js';
-import { type Member, type Plan, peerUrl } from '../../../plan/plan.js';
-import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.js';
-import { command } from '../../../util/errors/hints.js';
-import { manualChange, refusedChange } from '../../edits/change.js';
-import type { ListedChange } from './fields.js';
+import { otherAccountHint } from '../../../members/runtime/hints.ts';
+import { entryPath } from '../../../plan/differences.ts';
+import { type Member, type Plan, peerUrl } from '../../../plan/plan.ts';
+import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { manualChange, refusedChange } from '../../edits/change.ts';
+import type { ListedChange } from './fields.ts';
 
 const refuseField = (field: string, effect: string, hint: string): ListedChange => ({
   ...refusedChange(field, effect, hint),

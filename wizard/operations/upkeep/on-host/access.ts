@@ -3,15 +3,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient, type MemberStatus } from '#cluster';
 import { type ClientFiles, readClientFiles, readText } from '#pki';
-import { describeEndedGrant, endPassedGrants } from '../../../access/end-dates.js';
-import { importHostCopy } from '../../../access/migrations/host-copies.js';
-import { type Restarter, UnattendedRestarts } from '../../../access/unattended-restarts.js';
-import type { Session } from '../../../dir/session.js';
-import { isUnavailable } from '../../../members/client/client.js';
-import { requestStatus, serves } from '../../../members/client/survey.js';
-import type { HostInstallation } from './installation.js';
-import { restartOwnMember } from './restart.js';
-import { exchangeRevocationList } from './revocation-list.js';
+import { describeEndedGrant, endPassedGrants } from '../../../access/end-dates.ts';
+import { importHostCopy } from '../../../access/migrations/host-copies.ts';
+import { type Restarter, UnattendedRestarts } from '../../../access/unattended-restarts.ts';
+import type { Session } from '../../../dir/session.ts';
+import { isUnavailable } from '../../../members/client/client.ts';
+import { requestStatus, serves } from '../../../members/client/survey.ts';
+import type { HostInstallation } from './installation.ts';
+import { restartOwnMember } from './restart.ts';
+import { exchangeRevocationList } from './revocation-list.ts';
 
 interface Job extends Pick<Session, 'signal' | 'now'> {
   did(text: string): void;

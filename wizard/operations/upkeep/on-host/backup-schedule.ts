@@ -1,6 +1,6 @@
 // Decides whether a host saves a backup, and whether it uploads it. Pure.
 
-import { isInFuture } from '../../../util/clock-skew.js';
+import { isInFuture } from '../../../util/clock-skew.ts';
 
 const hourMs = 3_600_000;
 

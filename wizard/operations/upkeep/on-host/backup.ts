@@ -6,14 +6,14 @@ import { basename } from 'node:path';
 import * as z from 'zod';
 import { type EtcdClient, formatHexId, type MemberStatus } from '#cluster';
 import { ensureFolder, listFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
-import { StateSection } from '../../../dir/state.js';
-import { nextBackupStamp, readBackupStamp, writeBackupStamp } from '../../../members/client/backup-stamp.js';
-import { backupIndexPath, backupIndexSchema, backupRevisionsSchema } from '../../../members/runtime/host-upkeep.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { formatMegabytes } from '../../../util/format.js';
-import { parseJson } from '../../../util/input.js';
-import { type BackupContext, saveAndPruneBackups, uploadBackup, usableBackups } from '../backups.js';
-import { type BackupState, nextBackupStep } from './backup-schedule.js';
+import { StateSection } from '../../../dir/state.ts';
+import { nextBackupStamp, readBackupStamp, writeBackupStamp } from '../../../members/client/backup-stamp.ts';
+import { backupIndexPath, backupIndexSchema, backupRevisionsSchema } from '../../../members/runtime/host-upkeep.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { formatMegabytes } from '../../../util/format.ts';
+import { parseJson } from '../../../util/input.ts';
+import { type BackupContext, saveAndPruneBackups, uploadBackup, usableBackups } from '../backups.ts';
+import { type BackupState, nextBackupStep } from './backup-schedule.ts';
 
 /** The disk space that a backup must leave free, because the member's data may be on the same disk. */
 const reserveBytes = 256 * 1024 * 1024;

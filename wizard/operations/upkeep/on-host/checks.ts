@@ -2,9 +2,9 @@
 
 import { statfs } from 'node:fs/promises';
 import { type Certificate, renewalTime } from '#pki';
-import { caAnnouncementTime, dueTime } from '../../../certificates/due.js';
-import { describeLowDisk, lowDiskBytes } from '../../../members/runtime/host-disks.js';
-import { WizardError } from '../../../util/errors/errors.js';
+import { caAnnouncementTime, dueTime } from '../../../certificates/due.ts';
+import { describeLowDisk, lowDiskBytes } from '../../../members/runtime/host-disks.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
 
 export async function checkFreeSpace(folder: string): Promise<void> {
   const { bavail, bsize } = await statfs(folder);

@@ -3,13 +3,13 @@
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { type Certificate, isSignedBy, pathExists, readCertificate, readCertificates, readTextIfPresent } from '#pki';
-import { authorityKeyId } from '../../../dir/cluster-authorities.js';
-import { memberFiles, upkeepFiles } from '../../../dir/layout.js';
-import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../members/runtime/host-upkeep.js';
-import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../../plan/address.js';
-import type { EngineName } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { parseJson } from '../../../util/input.js';
+import { authorityKeyId } from '../../../dir/cluster-authorities.ts';
+import { memberFiles, upkeepFiles } from '../../../dir/layout.ts';
+import { type HostUpkeepSettings, hostUpkeepSchema } from '../../../members/runtime/host-upkeep.ts';
+import { hostOfUrl, httpsPortOf, httpsUrl, isUnspecified } from '../../../plan/address.ts';
+import type { EngineName } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { parseJson } from '../../../util/input.ts';
 
 export const defaultHostFolder = '/etc/quorate';
 

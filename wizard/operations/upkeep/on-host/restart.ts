@@ -4,10 +4,10 @@ import { execFile } from 'node:child_process';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
 import { readTextIfPresent } from '#pki';
-import { deployLockPath } from '../../../members/runtime/host-upkeep.js';
-import { serviceName } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { HostInstallation } from './installation.js';
+import { deployLockPath } from '../../../members/runtime/host-upkeep.ts';
+import { serviceName } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { HostInstallation } from './installation.ts';
 
 /** The file in which `require_restart` of templates/host/common.sh lists the scopes of uploaded changes. */
 const pendingScopesPath = (prefix: string): string => `/run/${prefix}-deploy/restart`;

@@ -10,11 +10,11 @@ import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { type EtcdClient, putOperation } from '#cluster';
 import { isNewerCrl, publicMode, readBytes, readCertificates, replaceFile } from '#pki';
-import { readCrlSummary } from '../../../dir/authority-history.js';
-import { crlFileName, maxCrlBytes, memberFiles } from '../../../dir/layout.js';
-import { responseTimeoutMs } from '../../../members/client/health.js';
-import { deployLockPath } from '../../../members/runtime/host-upkeep.js';
-import type { HostInstallation } from './installation.js';
+import { readCrlSummary } from '../../../dir/authority-history.ts';
+import { crlFileName, maxCrlBytes, memberFiles } from '../../../dir/layout.ts';
+import { responseTimeoutMs } from '../../../members/client/health.ts';
+import { deployLockPath } from '../../../members/runtime/host-upkeep.ts';
+import type { HostInstallation } from './installation.ts';
 
 /** It has no leading slash, so a revoked user with access to `/` can't keep deleting it through the outdated member. */
 const keyOf = (cluster: string): Buffer => Buffer.from(`quorate/revocation-list/${cluster}`);

@@ -1,11 +1,11 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { SnapshotStatus } from '#cluster/snapshots';
-import { findProcessesByEnv } from '../../../dir/process-identity.js';
-import { writeSnapshot } from '../../../members/client/snapshot-save.js';
-import { enginesByName } from '../../../members/engine/engines.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { HostInstallation } from './installation.js';
+import { findProcessesByEnv } from '../../../dir/process-identity.ts';
+import { writeSnapshot } from '../../../members/client/snapshot-save.ts';
+import { enginesByName } from '../../../members/engine/engines.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { HostInstallation } from './installation.ts';
 
 /**
  * Saves a snapshot from the data folder of a stopped member. It works on a copy, because root must leave no files in

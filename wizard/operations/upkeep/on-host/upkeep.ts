@@ -16,32 +16,32 @@ import {
   readClientFiles,
   replaceFile,
 } from '#pki';
-import type { Session } from '../../../dir/session.js';
-import { otherEndpoints } from '../../../doctor/members.js';
-import { isFragmented } from '../../../doctor/metrics.js';
-import { defragmentSequentially } from '../../../members/client/maintenance.js';
+import type { Session } from '../../../dir/session.ts';
+import { otherEndpoints } from '../../../doctor/members.ts';
+import { isFragmented } from '../../../doctor/metrics.ts';
+import { defragmentSequentially } from '../../../members/client/maintenance.ts';
 import {
   type EndpointStatus,
   isLeader,
   requestStatus,
   respondingMembers,
   serves,
-} from '../../../members/client/survey.js';
+} from '../../../members/client/survey.ts';
 import {
   lastBackupTime,
   readUpkeepReports,
   type UpkeepReport,
   writeUpkeepReport,
-} from '../../../members/client/upkeep-reports.js';
-import { exporterFolder, type HostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
-import { formatMegabytes } from '../../../util/format.js';
-import { uploadDirCopy } from '../backups.js';
-import { compactOldHistory } from '../compact.js';
-import { failOnAlarm } from '../defragment.js';
-import { endGrantsOnHost } from './access.js';
-import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.js';
-import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.js';
-import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.js';
+} from '../../../members/client/upkeep-reports.ts';
+import { exporterFolder, type HostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
+import { formatMegabytes } from '../../../util/format.ts';
+import { uploadDirCopy } from '../backups.ts';
+import { compactOldHistory } from '../compact.ts';
+import { failOnAlarm } from '../defragment.ts';
+import { endGrantsOnHost } from './access.ts';
+import { backUpOnHost, goodBackup, type HostBackupContext, newestBackupTime } from './backup.ts';
+import { announceCaExpiry, checkExpiry, checkFreeSpace } from './checks.ts';
+import { certificatePaths, type HostInstallation, readHostAuthority, readHostCa } from './installation.ts';
 
 export interface HostUpkeepJob extends Pick<Session, 'signal' | 'now'> {
   readonly installation: HostInstallation;

@@ -1,11 +1,11 @@
 import { looksLikeHost } from '#pki';
-import type { PortalFile } from '../../../artifacts/portal.js';
-import type { SignInSettings } from '../../../plan/plan.js';
-import { userNameRule } from '../../../plan/rules.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { quoteValue } from '../../../util/format.js';
-import { valueAt } from '../../../util/input.js';
-import { type Claims, claimAt, claimValues } from '../claims.js';
+import type { PortalFile } from '../../../artifacts/portal.ts';
+import type { SignInSettings } from '../../../plan/plan.ts';
+import { userNameRule } from '../../../plan/rules.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { valueAt } from '../../../util/input.ts';
+import { type Claims, claimAt, claimValues } from '../claims.ts';
 
 /**
  * The path to which the provider redirects browsers. It is part of the redirect URI that is registered at the provider.

@@ -1,12 +1,12 @@
 // The steps of a sign-in, for browsers and terminals.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { WizardError } from '../../../util/errors/errors.js';
-import { generateInvitationCode, normalizeCode } from '../../codes.js';
-import type { PortalContext } from '../../context.js';
-import { Sessions } from '../../sessions.js';
-import { noAccessError, type OidcAccount } from './account.js';
-import type { AuthorizationChecks, OidcProvider } from './provider.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { generateInvitationCode, normalizeCode } from '../../codes.ts';
+import type { PortalContext } from '../../context.ts';
+import { Sessions } from '../../sessions.ts';
+import { noAccessError, type OidcAccount } from './account.ts';
+import type { AuthorizationChecks, OidcProvider } from './provider.ts';
 
 /** How long a user may take to sign in, and then to create the key. */
 export const signInLifetimeMs = 10 * 60_000;

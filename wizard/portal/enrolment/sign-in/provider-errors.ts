@@ -1,9 +1,9 @@
 // Distinguishes a provider's rejection of a user from a provider failure or a misconfiguration.
 
 import * as oidc from 'openid-client';
-import { WizardError } from '../../../util/errors/errors.js';
-import { valueAt } from '../../../util/input.js';
-import { noAccessError } from './account.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { valueAt } from '../../../util/input.ts';
+import { noAccessError } from './account.ts';
 
 const maxReasonLength = 300;
 

@@ -1,10 +1,10 @@
 // An OpenID Connect provider. Only a portal whose plan has `signIn` loads this file, with its library.
 
 import * as oidc from 'openid-client';
-import type { SignInSettings } from '../../../plan/plan.js';
-import { providerFetch } from '../provider-fetch.js';
-import { noAccessError, type OidcAccount } from './account.js';
-import { describeProviderError, isTokenRejected, providerFailedError, withUserErrors } from './provider-errors.js';
+import type { SignInSettings } from '../../../plan/plan.ts';
+import { providerFetch } from '../provider-fetch.ts';
+import { noAccessError, type OidcAccount } from './account.ts';
+import { describeProviderError, isTokenRejected, providerFailedError, withUserErrors } from './provider-errors.ts';
 
 const timeoutSeconds = 10;
 /** How much the clocks of portal and provider may differ. */

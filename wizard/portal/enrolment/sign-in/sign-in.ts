@@ -1,20 +1,20 @@
 import { dayMs } from '#pki';
-import { afterFailedCheck } from '../../../access/desired/sign-in.js';
+import { afterFailedCheck } from '../../../access/desired/sign-in.ts';
 import {
   accountKey,
   isFromAccessRequest,
   isSameIssuer,
   type PortalUser,
   rolesOfGroups,
-} from '../../../access/records/people.js';
-import { timeAfterRemoval } from '../../../access/records/revocations.js';
-import type { SignInSettings } from '../../../plan/plan.js';
-import { defaultCheckMinutes } from '../../../plan/values.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { formatTimestamp } from '../../../util/format.js';
-import { generateInvitationCode, hashCode } from '../../codes.js';
-import type { PortalContext } from '../../context.js';
-import { type Admission, admit, type EnrolmentMethod } from '../method.js';
+} from '../../../access/records/people.ts';
+import { timeAfterRemoval } from '../../../access/records/revocations.ts';
+import type { SignInSettings } from '../../../plan/plan.ts';
+import { defaultCheckMinutes } from '../../../plan/values.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { formatTimestamp } from '../../../util/format.ts';
+import { generateInvitationCode, hashCode } from '../../codes.ts';
+import type { PortalContext } from '../../context.ts';
+import { type Admission, admit, type EnrolmentMethod } from '../method.ts';
 import {
   callbackPath,
   explainMissingRoles,
@@ -22,10 +22,10 @@ import {
   noAccessError,
   type OidcAccount,
   signedOutError,
-} from './account.js';
-import { SignInFlows, signInLifetimeMs } from './flows.js';
-import { OidcProvider } from './provider.js';
-import { applyRoles, resolveAccountUser } from './users.js';
+} from './account.ts';
+import { SignInFlows, signInLifetimeMs } from './flows.ts';
+import { OidcProvider } from './provider.ts';
+import { applyRoles, resolveAccountUser } from './users.ts';
 
 /** Limits a round, so that the checks that are due after a start are spread over some minutes. */
 const maxChecksPerRound = 200;

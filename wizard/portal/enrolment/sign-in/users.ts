@@ -1,15 +1,15 @@
 // SSO users in the store: which account owns which name, and their roles.
 
 import { isDeepStrictEqual } from 'node:util';
-import { desiredAccess, existsAmong } from '../../../access/desired/desired.js';
-import { groupRoleEvents, signInAuthor } from '../../../access/desired/sign-in.js';
-import { isAfterRemoval, resolveUser } from '../../../access/desired/user.js';
-import { checkNameIsFree, nameTakenError } from '../../../access/records/names.js';
-import { accountKey, isSameIssuer, type PortalUser } from '../../../access/records/people.js';
-import { readAccessFacts, syncAccess } from '../../../access/sync.js';
-import type { SignInSettings } from '../../../plan/plan.js';
-import type { PortalContext } from '../../context.js';
-import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.js';
+import { desiredAccess, existsAmong } from '../../../access/desired/desired.ts';
+import { groupRoleEvents, signInAuthor } from '../../../access/desired/sign-in.ts';
+import { isAfterRemoval, resolveUser } from '../../../access/desired/user.ts';
+import { checkNameIsFree, nameTakenError } from '../../../access/records/names.ts';
+import { accountKey, isSameIssuer, type PortalUser } from '../../../access/records/people.ts';
+import { readAccessFacts, syncAccess } from '../../../access/sync.ts';
+import type { SignInSettings } from '../../../plan/plan.ts';
+import type { PortalContext } from '../../context.ts';
+import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.ts';
 
 /**
  * Returns the user name for an account. Only issuer and subject are stable (OpenID Connect Core 5.7), so a known

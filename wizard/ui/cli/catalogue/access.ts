@@ -1,4 +1,4 @@
-import { connectionOptions, defineCommand, jsonOption, restartOptions } from '../command.js';
+import { connectionOptions, defineCommand, jsonOption, restartOptions } from '../command.ts';
 
 // The commands of the group `access`, in the order of its --help.
 

@@ -1,8 +1,8 @@
 // Other names of commands and options. Each means exactly the same, so its command is run. A guess that is only similar
 // gets an error from suggestions/.
 
-import type { CliCommand } from '../command.js';
-import { commands } from './catalogue.js';
+import type { CliCommand } from '../command.ts';
+import { commands } from './catalogue.ts';
 
 /** The aliases of a subcommand in every group that has it. */
 export const subcommandAliases: ReadonlyMap<string, readonly string[]> = new Map([

@@ -6,16 +6,16 @@ import {
   releaseOptions,
   restartOptions,
   restoreOptions,
-} from '../command.js';
-import { accessCommands } from './access.js';
-import { certCommands } from './cert.js';
-import { setupCommands } from './init.js';
-import { kvCommands } from './kv.js';
-import { memberCommands } from './member.js';
-import { portalCommands } from './portal.js';
-import { roleCommands } from './role.js';
-import { snapshotCommands } from './snapshot.js';
-import { userCommands } from './user.js';
+} from '../command.ts';
+import { accessCommands } from './access.ts';
+import { certCommands } from './cert.ts';
+import { setupCommands } from './init.ts';
+import { kvCommands } from './kv.ts';
+import { memberCommands } from './member.ts';
+import { portalCommands } from './portal.ts';
+import { roleCommands } from './role.ts';
+import { snapshotCommands } from './snapshot.ts';
+import { userCommands } from './user.ts';
 
 // Declares every command as data. Its code is imported only when it runs, by bin/loaders.ts.
 

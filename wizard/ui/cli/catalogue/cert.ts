@@ -1,5 +1,5 @@
-import { defineCommand, jsonOption, restartOptions } from '../command.js';
-import { newPassphraseVariable } from '../given-secrets.js';
+import { defineCommand, jsonOption, restartOptions } from '../command.ts';
+import { newPassphraseVariable } from '../given-secrets.ts';
 
 // The commands of the group `cert`, in the order of its --help.
 

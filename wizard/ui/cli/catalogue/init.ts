@@ -1,4 +1,4 @@
-import { defineCommand, yesOption } from '../command.js';
+import { defineCommand, yesOption } from '../command.ts';
 
 export const setupCommands = {
   init: defineCommand({

@@ -1,4 +1,4 @@
-import { connectionOptions, defineCommand, jsonOption } from '../command.js';
+import { connectionOptions, defineCommand, jsonOption } from '../command.ts';
 
 // The commands of the group `kv`, in the order of its --help. Their names and output match etcdctl's.
 

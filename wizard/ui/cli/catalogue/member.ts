@@ -1,4 +1,4 @@
-import { connectionOptions, defineCommand, jsonOption, releaseOptions } from '../command.js';
+import { connectionOptions, defineCommand, jsonOption, releaseOptions } from '../command.ts';
 
 // The commands of the group `member`, in the order of its --help.
 

@@ -1,8 +1,8 @@
 import { resolve } from 'node:path';
-import type { ReleaseOptions } from '../../../members/packaging/release.js';
-import type { CommandEntry, GlobalOptions, releaseOptions } from '../command.js';
-import type { ArgumentValues, OptionValues } from '../option-types.js';
-import type { Catalogue } from './catalogue.js';
+import type { ReleaseOptions } from '../../../members/packaging/release.ts';
+import type { CommandEntry, GlobalOptions, releaseOptions } from '../command.ts';
+import type { ArgumentValues, OptionValues } from '../option-types.ts';
+import type { Catalogue } from './catalogue.ts';
 
 /** The names of the commands that commander parses. `serve` parses its own arguments. */
 export type CommandName = Exclude<keyof Catalogue, 'serve'>;

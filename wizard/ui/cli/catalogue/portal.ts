@@ -1,4 +1,4 @@
-import { defineCommand, expiryOptions, jsonOption, newRoleOptions, restartOptions } from '../command.js';
+import { defineCommand, expiryOptions, jsonOption, newRoleOptions, restartOptions } from '../command.ts';
 
 // The commands for self-service access, in the order of --help.
 

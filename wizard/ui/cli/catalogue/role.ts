@@ -1,5 +1,5 @@
-import { rolePresets } from '../../../plan/presets.js';
-import { defineCommand, jsonOption, restartOptions } from '../command.js';
+import { rolePresets } from '../../../plan/presets.ts';
+import { defineCommand, jsonOption, restartOptions } from '../command.ts';
 
 // The commands of the group `role`, in the order of its --help.
 

@@ -1,4 +1,4 @@
-import { connectionOptions, defineCommand, jsonOption, releaseOptions, restoreOptions } from '../command.js';
+import { connectionOptions, defineCommand, jsonOption, releaseOptions, restoreOptions } from '../command.ts';
 
 // The commands of the group `snapshot`, in the order of its --help.
 

@@ -1,4 +1,4 @@
-import { defineCommand, expiryOptions, jsonOption, newRoleOptions, restartOptions } from '../command.js';
+import { defineCommand, expiryOptions, jsonOption, newRoleOptions, restartOptions } from '../command.ts';
 
 const prefixOptions = {
   '--read <prefixes...>': "read access to the keys with these prefixes; no other user's access changes",

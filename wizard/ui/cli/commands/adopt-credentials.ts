@@ -16,26 +16,26 @@ import {
   validateAuthorityChain,
   writeNewFile,
 } from '#pki';
-import { tryRead } from '../../../access/probes/members.js';
-import { adoptedFiles } from '../../../dir/admin-files.js';
-import { adoptedLogin } from '../../../dir/admin-login.js';
-import { kitFiles, stateFile } from '../../../dir/layout.js';
-import { withLock } from '../../../dir/lock.js';
-import { connectToMembers, readAdminTls } from '../../../members/client/client.js';
-import { reopenWorkspace } from '../../../members/workspace.js';
-import { type CertificateLogin, tryCertificateLogin } from '../../../operations/adopt/behaviour.js';
-import { issueTemporaryClient } from '../../../operations/adopt/temporary-client.js';
-import { keepPasswordInKit } from '../../../operations/users/change-password.js';
-import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { type ExitCode, exitCodes } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { quoteValue } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
-import { type OpenedCa, readSuppliedCa } from './cert/supplied-ca.js';
-import { type StoreHandle, signIn } from './store-connection.js';
+import { tryRead } from '../../../access/probes/members.ts';
+import { adoptedFiles } from '../../../dir/admin-files.ts';
+import { adoptedLogin } from '../../../dir/admin-login.ts';
+import { kitFiles, stateFile } from '../../../dir/layout.ts';
+import { withLock } from '../../../dir/lock.ts';
+import { connectToMembers, readAdminTls } from '../../../members/client/client.ts';
+import { reopenWorkspace } from '../../../members/workspace.ts';
+import { type CertificateLogin, tryCertificateLogin } from '../../../operations/adopt/behaviour.ts';
+import { issueTemporaryClient } from '../../../operations/adopt/temporary-client.ts';
+import { keepPasswordInKit } from '../../../operations/users/change-password.ts';
+import { type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { type ExitCode, exitCodes } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { quoteValue } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { passwordVariable, readSecretFromEnv } from '../given-secrets.ts';
+import { type OpenedCa, readSuppliedCa } from './cert/supplied-ca.ts';
+import { type StoreHandle, signIn } from './store-connection.ts';
 
 /**
  * Reads and validates the CA, and asks for its passphrase, before anything is written. Returns undefined without

@@ -2,18 +2,18 @@
 
 import { type ClusterError, connectionFailuresOf } from '#cluster';
 import { isSignedBy, issuersOf, parseCertificate, parseCertificates } from '#pki';
-import { parseEndpoints } from '../../../certificates/verify/endpoints.js';
-import { serverCertificateRepairSteps } from '../../../certificates/verify/repair.js';
-import { tlsHandshake } from '../../../members/client/handshake.js';
-import { clientCaHint } from '../../../operations/adopt/client-ca.js';
-import { expiredCertificatesHint } from '../../../operations/adopt/hints.js';
-import type { Plan } from '../../../plan/plan.js';
-import { command, renderHint } from '../../../util/errors/hints.js';
-import { pluralize, quoteValue } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { passwordVariable } from '../given-secrets.js';
-import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.js';
+import { parseEndpoints } from '../../../certificates/verify/endpoints.ts';
+import { serverCertificateRepairSteps } from '../../../certificates/verify/repair.ts';
+import { tlsHandshake } from '../../../members/client/handshake.ts';
+import { clientCaHint } from '../../../operations/adopt/client-ca.ts';
+import { expiredCertificatesHint } from '../../../operations/adopt/hints.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { command, renderHint } from '../../../util/errors/hints.ts';
+import { pluralize, quoteValue } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { passwordVariable } from '../given-secrets.ts';
+import { parseEndpointsOption, type StoreHandle, withEndpointUrls } from './store-connection.ts';
 
 /**
  * Fetches the server's current certificate, and returns it with the steps to reissue it. Undefined without `--cacert`.

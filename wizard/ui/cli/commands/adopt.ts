@@ -1,48 +1,48 @@
 import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { emptyCrlNote, ensureFolder, publicMode, readClientFiles, writeNewFile } from '#pki';
-import { recordDeclaredAccess } from '../../../access/ever-declared.js';
-import { needsCaImport } from '../../../artifacts/missing-ca.js';
-import { importCa } from '../../../certificates/ca.js';
-import { importCaHistory } from '../../../certificates/ca-history.js';
-import { requireSameCa } from '../../../dir/adopted-ca.js';
-import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../../dir/adoption.js';
-import { recordAuth } from '../../../dir/auth-state.js';
-import { protectFromGit } from '../../../dir/gitignore.js';
-import { kitFiles, kitsFolder, planFile, runFolder } from '../../../dir/layout.js';
-import { replaceRecord } from '../../../dir/record-write.js';
-import { undoOnFailure } from '../../../dir/undo.js';
-import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../../doctor/finding.js';
-import { toDoctorReport } from '../../../doctor/skipped.js';
-import { examineUnmanagedCluster } from '../../../doctor/unmanaged.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { openWorkspace, reopenWorkspace } from '../../../members/workspace.js';
-import { buildAdoptionPlan, toPlanMembers } from '../../../operations/adopt/adopted-plan.js';
-import type { CertificateLogin } from '../../../operations/adopt/behaviour.js';
-import { describeLimits } from '../../../operations/adopt/behaviour.js';
-import { tryImportedRevocations } from '../../../operations/adopt/client-ca.js';
-import { recordAdoptionClient, recordClientsNear } from '../../../operations/adopt/clients.js';
-import { enableAuthHint } from '../../../operations/adopt/hints.js';
+import { recordDeclaredAccess } from '../../../access/ever-declared.ts';
+import { needsCaImport } from '../../../artifacts/missing-ca.ts';
+import { importCa } from '../../../certificates/ca.ts';
+import { importCaHistory } from '../../../certificates/ca-history.ts';
+import { requireSameCa } from '../../../dir/adopted-ca.ts';
+import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../../dir/adoption.ts';
+import { recordAuth } from '../../../dir/auth-state.ts';
+import { protectFromGit } from '../../../dir/gitignore.ts';
+import { kitFiles, kitsFolder, planFile, runFolder } from '../../../dir/layout.ts';
+import { replaceRecord } from '../../../dir/record-write.ts';
+import { undoOnFailure } from '../../../dir/undo.ts';
+import { type DoctorFinding, dedupeAndSortFindings, findingJson } from '../../../doctor/finding.ts';
+import { toDoctorReport } from '../../../doctor/skipped.ts';
+import { examineUnmanagedCluster } from '../../../doctor/unmanaged.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { openWorkspace, reopenWorkspace } from '../../../members/workspace.ts';
+import { buildAdoptionPlan, toPlanMembers } from '../../../operations/adopt/adopted-plan.ts';
+import type { CertificateLogin } from '../../../operations/adopt/behaviour.ts';
+import { describeLimits } from '../../../operations/adopt/behaviour.ts';
+import { tryImportedRevocations } from '../../../operations/adopt/client-ca.ts';
+import { recordAdoptionClient, recordClientsNear } from '../../../operations/adopt/clients.ts';
+import { enableAuthHint } from '../../../operations/adopt/hints.ts';
 import {
   inspectRunningCluster,
   inspectRunningMembers,
   openPeerPortFindings,
-} from '../../../operations/adopt/inspect.js';
-import { detectExternalManager } from '../../../operations/adopt/owner.js';
-import { refreshAdoptedMembers, requireOneCluster } from '../../../operations/adopt/refresh.js';
-import { withTemporaryClient } from '../../../operations/adopt/temporary-client.js';
-import { applyPlanFiles } from '../../../operations/plan-files.js';
-import { parsePlanText } from '../../../plan/parse.js';
-import type { Plan } from '../../../plan/plan.js';
-import { usersOf } from '../../../plan/plan.js';
-import { printPlan } from '../../../plan/print.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { formatNames, pluralize } from '../../../util/format.js';
-import { type Options, resolveOptionalPath } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { printPlanFinding } from '../report.js';
+} from '../../../operations/adopt/inspect.ts';
+import { detectExternalManager } from '../../../operations/adopt/owner.ts';
+import { refreshAdoptedMembers, requireOneCluster } from '../../../operations/adopt/refresh.ts';
+import { withTemporaryClient } from '../../../operations/adopt/temporary-client.ts';
+import { applyPlanFiles } from '../../../operations/plan-files.ts';
+import { parsePlanText } from '../../../plan/parse.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { usersOf } from '../../../plan/plan.ts';
+import { printPlan } from '../../../plan/print.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { formatNames, pluralize } from '../../../util/format.ts';
+import { type Options, resolveOptionalPath } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { printPlanFinding } from '../report.ts';
 import {
   keepCredentials,
   keepLogin,
@@ -51,12 +51,12 @@ import {
   requireAcceptedCa,
   tryCertificate,
   updateAdminKit,
-} from './adopt-credentials.js';
-import { connectionHint, sayNext, sayWritten } from './adopt-messages.js';
-import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.js';
-import { printDoctorFindings, withAllEndpoints } from './doctor.js';
-import { findPlan } from './plan-file.js';
-import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.js';
+} from './adopt-credentials.ts';
+import { connectionHint, sayNext, sayWritten } from './adopt-messages.ts';
+import { confirmWarnings, type OpenedCa } from './cert/supplied-ca.ts';
+import { printDoctorFindings, withAllEndpoints } from './doctor.ts';
+import { findPlan } from './plan-file.ts';
+import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.ts';
 
 /** Runs `quorate adopt`, which writes only to DIR. Exits with 2 if it finds security problems in the cluster. */
 export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {

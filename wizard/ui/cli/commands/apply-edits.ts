@@ -1,27 +1,27 @@
 // Converts `apply --set`, `--listen` and `--san` to an edit of the plan.
 
-import { byName } from '../../../access/desired/facts.js';
-import { requireIssuable } from '../../../certificates/plan-edits.js';
-import { parseDirPlan } from '../../../dir/plan-store.js';
-import type { Workspace } from '../../../members/workspace.js';
-import { type FieldEdit, parseAssignment, splitAssignments } from '../../../plan/field-edits.js';
-import type { Plan } from '../../../plan/plan.js';
-import { revisionOf, withRevision } from '../../../plan/revision.js';
+import { byName } from '../../../access/desired/facts.ts';
+import { requireIssuable } from '../../../certificates/plan-edits.ts';
+import { parseDirPlan } from '../../../dir/plan-store.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { type FieldEdit, parseAssignment, splitAssignments } from '../../../plan/field-edits.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { revisionOf, withRevision } from '../../../plan/revision.ts';
 import {
   applyTypedEdits,
   describeReplacedEdits,
   firstMistake,
   resolveSshFile,
   sanEdit,
-} from '../../../plan/typed-edits.js';
-import { withValue } from '../../../plan/yaml-edit.js';
-import { readYamlValue } from '../../../plan/yaml-text.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { listenEdits } from '../listen-option.js';
-import { readWorkspace, withEditedPlan } from './plan-file.js';
+} from '../../../plan/typed-edits.ts';
+import { withValue } from '../../../plan/yaml-edit.ts';
+import { readYamlValue } from '../../../plan/yaml-text.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { listenEdits } from '../listen-option.ts';
+import { readWorkspace, withEditedPlan } from './plan-file.ts';
 
 export interface ApplyTarget {
   readonly workspace: Workspace;

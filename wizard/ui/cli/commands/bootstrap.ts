@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { verificationsJson } from '../../../access/probes/verification.js';
-import type { AuthOptions } from '../../../operations/apply/auth-review.js';
-import { startAuthReview } from '../../../operations/apply/auth-review.js';
-import { applyPlan } from '../../../operations/apply/phases.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import type { CommandResult } from '../result.js';
-import { reviewLockout } from './access/lockout.js';
-import { prepareAccessPart } from './access/part.js';
-import { sayNewKits } from './changes.js';
+import { verificationsJson } from '../../../access/probes/verification.ts';
+import type { AuthOptions } from '../../../operations/apply/auth-review.ts';
+import { startAuthReview } from '../../../operations/apply/auth-review.ts';
+import { applyPlan } from '../../../operations/apply/phases.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
+import { reviewLockout } from './access/lockout.ts';
+import { prepareAccessPart } from './access/part.ts';
+import { sayNewKits } from './changes.ts';
 
 export const authOptions = (context: Context, plan: Plan, given: Options<'bootstrap'>): AuthOptions => ({
   force: given.yes === true,

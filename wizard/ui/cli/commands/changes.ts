@@ -1,19 +1,19 @@
 // Prints the differences between the plan and the running cluster.
 
 import { join } from 'node:path';
-import type { Verification } from '../../../access/probes/verification.js';
-import type { ApplyStep } from '../../../artifacts/apply.js';
-import { kitFiles, kitsFolder } from '../../../dir/layout.js';
-import type { PlannedApply } from '../../../operations/apply/changes.js';
-import type { Change } from '../../../operations/edits/change.js';
-import { isAutomatic } from '../../../operations/edits/change.js';
-import { isAnyReachable } from '../../../operations/member-state/live.js';
-import type { Plan } from '../../../plan/plan.js';
-import { formatNames, pluralize } from '../../../util/format.js';
-import type { Context } from '../command.js';
-import type { Outcome } from '../layout.js';
-import { hintLine, warningLine } from '../report.js';
-import type { Terminal } from '../terminal.js';
+import type { Verification } from '../../../access/probes/verification.ts';
+import type { ApplyStep } from '../../../artifacts/apply.ts';
+import { kitFiles, kitsFolder } from '../../../dir/layout.ts';
+import type { PlannedApply } from '../../../operations/apply/changes.ts';
+import type { Change } from '../../../operations/edits/change.ts';
+import { isAutomatic } from '../../../operations/edits/change.ts';
+import { isAnyReachable } from '../../../operations/member-state/live.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { formatNames, pluralize } from '../../../util/format.ts';
+import type { Context } from '../command.ts';
+import type { Outcome } from '../layout.ts';
+import { hintLine, warningLine } from '../report.ts';
+import type { Terminal } from '../terminal.ts';
 
 const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-'] } as const;
 

@@ -1,7 +1,7 @@
 import { completionScripts, shells } from '#templates';
-import { usageError } from '../../../util/errors/usage.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
+import { usageError } from '../../../util/errors/usage.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
 
 export async function completionCommand({ terminal }: Context, { shell }: Options<'completion'>): Promise<void> {
   const known = shells.find((each) => each === shell);

@@ -1,9 +1,9 @@
-import { checkFingerprint } from '../../../operations/users/approve.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { confirm } from '../prompts/ask.js';
+import { checkFingerprint } from '../../../operations/users/approve.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { confirm } from '../prompts/ask.ts';
 
 /** Checks the key against `--fingerprint`. Without that option or `--yes`, asks for confirmation at a terminal. */
 export async function confirmKeyFingerprint(

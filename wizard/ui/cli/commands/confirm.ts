@@ -1,8 +1,8 @@
-import { WizardError } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { formatNames } from '../../../util/format.js';
-import type { Context, GlobalOptions } from '../command.js';
-import { confirmChange } from '../prompts/ask.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { formatNames } from '../../../util/format.ts';
+import type { Context, GlobalOptions } from '../command.ts';
+import { confirmChange } from '../prompts/ask.ts';
 
 /**
  * Asks for confirmation of an irreversible action, unless `--yes` was given.

@@ -1,18 +1,18 @@
 // Shows the steps of a deployment, and asks for confirmation.
 
-import { deferredLines, rolloutLines } from '../../../members/rollout/describe.js';
-import type { PlannedRollout } from '../../../members/rollout/rollout.js';
-import { runsOnThisMachine } from '../../../members/runtime/ssh/this-machine.js';
-import type { CheckOptions, RolloutPreview } from '../../../operations/apply/member-phase/check-first.js';
-import { describeDowngrades } from '../../../operations/deploy/deploy.js';
-import { formatFields } from '../../../plan/differences.js';
-import type { Member } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { formatNames } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { confirmChange } from '../prompts/ask.js';
+import { deferredLines, rolloutLines } from '../../../members/rollout/describe.ts';
+import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
+import { runsOnThisMachine } from '../../../members/runtime/ssh/this-machine.ts';
+import type { CheckOptions, RolloutPreview } from '../../../operations/apply/member-phase/check-first.ts';
+import { describeDowngrades } from '../../../operations/deploy/deploy.ts';
+import { formatFields } from '../../../plan/differences.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { formatNames } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { confirmChange } from '../prompts/ask.ts';
 
 interface DeployPreview extends RolloutPreview {
   /** The fields with pending edits. Some of them, such as those of roles, change no host. */

@@ -1,44 +1,44 @@
 import { resolve } from 'node:path';
-import { type ApplyStep, formatChangeCount } from '../../../artifacts/apply.js';
-import { requireCa } from '../../../artifacts/missing-ca.js';
-import { listPendingFields } from '../../../dir/plan-store.js';
-import { findRevokedUsersAndMembers } from '../../../dir/revoked-holders.js';
-import { silentReporter } from '../../../dir/session.js';
-import type { InstallerRelease } from '../../../members/packaging/release.js';
-import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
-import { openWorkspace, type Workspace } from '../../../members/workspace.js';
-import type { DeployPlanOptions } from '../../../operations/apply/deploy.js';
-import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.js';
-import { findOutdatedMembers } from '../../../operations/apply/member-phase/check-first.js';
+import { type ApplyStep, formatChangeCount } from '../../../artifacts/apply.ts';
+import { requireCa } from '../../../artifacts/missing-ca.ts';
+import { listPendingFields } from '../../../dir/plan-store.ts';
+import { findRevokedUsersAndMembers } from '../../../dir/revoked-holders.ts';
+import { silentReporter } from '../../../dir/session.ts';
+import type { InstallerRelease } from '../../../members/packaging/release.ts';
+import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
+import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
+import type { DeployPlanOptions } from '../../../operations/apply/deploy.ts';
+import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.ts';
+import { findOutdatedMembers } from '../../../operations/apply/member-phase/check-first.ts';
 import {
   fetchInstallerReleases,
   removeFromHosts,
   selectMembersByName,
   writeInstallers,
-} from '../../../operations/deploy/deploy.js';
-import { recoverRevocationsFromCrl, recoverRevocationsFromHosts } from '../../../operations/deploy/recover.js';
-import { formatFields } from '../../../plan/differences.js';
-import type { Member } from '../../../plan/plan.js';
-import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { planSchema } from '../../../plan/schema.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { leaveStep } from '../../../util/errors/work.js';
-import { formatNames, pluralize } from '../../../util/format.js';
-import { deploysPlan } from '../catalogue/catalogue.js';
-import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { parseInstallerOptions } from '../installer-options.js';
-import { confirmChange } from '../prompts/ask.js';
-import type { CommandResult } from '../result.js';
-import { adviseInstead } from '../suggestions/explain.js';
-import { formatApplySteps } from './apply.js';
-import { authOptions } from './bootstrap.js';
-import { requireConfirmation, revocationPrompt } from './confirm.js';
-import { createReviews, requireTerminalOrYes } from './deploy-review.js';
-import { suggestRunningInstallers } from './installation-steps.js';
-import { readPlan, withEditedPlan } from './plan-file.js';
-import { rolloutJson } from './rollout-json.js';
+} from '../../../operations/deploy/deploy.ts';
+import { recoverRevocationsFromCrl, recoverRevocationsFromHosts } from '../../../operations/deploy/recover.ts';
+import { formatFields } from '../../../plan/differences.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { planSchema } from '../../../plan/schema.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { leaveStep } from '../../../util/errors/work.ts';
+import { formatNames, pluralize } from '../../../util/format.ts';
+import { deploysPlan } from '../catalogue/catalogue.ts';
+import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { parseInstallerOptions } from '../installer-options.ts';
+import { confirmChange } from '../prompts/ask.ts';
+import type { CommandResult } from '../result.ts';
+import { adviseInstead } from '../suggestions/explain.ts';
+import { formatApplySteps } from './apply.ts';
+import { authOptions } from './bootstrap.ts';
+import { requireConfirmation, revocationPrompt } from './confirm.ts';
+import { createReviews, requireTerminalOrYes } from './deploy-review.ts';
+import { suggestRunningInstallers } from './installation-steps.ts';
+import { readPlan, withEditedPlan } from './plan-file.ts';
+import { rolloutJson } from './rollout-json.ts';
 
 /**
  * Runs `quorate deploy --recover`, which imports revocations after the newest copy of DIR was lost. It deploys nothing,

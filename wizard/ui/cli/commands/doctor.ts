@@ -1,7 +1,7 @@
 import { ClusterError } from '#cluster';
-import { noEdit } from '../../../dir/plan-draft.js';
-import { silentReporter } from '../../../dir/session.js';
-import { hostPackageFindings, localPackageFindings } from '../../../doctor/debian-package.js';
+import { noEdit } from '../../../dir/plan-draft.ts';
+import { silentReporter } from '../../../dir/session.ts';
+import { hostPackageFindings, localPackageFindings } from '../../../doctor/debian-package.ts';
 import {
   type DoctorFinding,
   doctorSkippedFinding,
@@ -10,31 +10,31 @@ import {
   groupByCause,
   lockoutsByCode,
   severityLabels,
-} from '../../../doctor/finding.js';
-import type { MemberVerdict } from '../../../doctor/settings/findings.js';
-import { type DoctorReport, toDoctorReport } from '../../../doctor/skipped.js';
-import { examineUnmanagedCluster } from '../../../doctor/unmanaged.js';
-import { installedEtcdVersion } from '../../../members/engine/etcd.js';
-import type { EtcdVersion } from '../../../members/engine/etcd-flags.js';
-import { reopenWorkspace } from '../../../members/workspace.js';
-import { changePlan } from '../../../operations/change-plan.js';
-import { type Health, ifReadable } from '../../../operations/health/health.js';
-import { observeHealth } from '../../../operations/health/observe.js';
-import { findProblems } from '../../../operations/health/problems.js';
-import type { KitFolder } from '../../../operations/users/kit-folder.js';
-import { hasHostUpkeep } from '../../../plan/plan.js';
-import { exitCodes } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { pluralize } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { ConnectionOptions, Context } from '../command.js';
-import type { CommandResult } from '../result.js';
-import { printSkippedChecks, skippedSuffix } from '../skipped.js';
-import type { Terminal } from '../terminal.js';
-import { findOwnKit, kitStatus } from './kit-status.js';
-import { findHostInstallation } from './on-host.js';
-import { readWorkspace } from './plan-file.js';
+} from '../../../doctor/finding.ts';
+import type { MemberVerdict } from '../../../doctor/settings/findings.ts';
+import { type DoctorReport, toDoctorReport } from '../../../doctor/skipped.ts';
+import { examineUnmanagedCluster } from '../../../doctor/unmanaged.ts';
+import { installedEtcdVersion } from '../../../members/engine/etcd.ts';
+import type { EtcdVersion } from '../../../members/engine/etcd-flags.ts';
+import { reopenWorkspace } from '../../../members/workspace.ts';
+import { changePlan } from '../../../operations/change-plan.ts';
+import { type Health, ifReadable } from '../../../operations/health/health.ts';
+import { observeHealth } from '../../../operations/health/observe.ts';
+import { findProblems } from '../../../operations/health/problems.ts';
+import type { KitFolder } from '../../../operations/users/kit-folder.ts';
+import { hasHostUpkeep } from '../../../plan/plan.ts';
+import { exitCodes } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { pluralize } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { ConnectionOptions, Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
+import { printSkippedChecks, skippedSuffix } from '../skipped.ts';
+import type { Terminal } from '../terminal.ts';
+import { findOwnKit, kitStatus } from './kit-status.ts';
+import { findHostInstallation } from './on-host.ts';
+import { readWorkspace } from './plan-file.ts';
 import {
   discoverOtherEndpoints,
   openStore,
@@ -42,7 +42,7 @@ import {
   resolveConnectionOptions,
   type StoreHandle,
   withEndpointUrls,
-} from './store-connection.js';
+} from './store-connection.ts';
 
 /** Runs `quorate doctor`. Exits with 1 for errors, and with 2 if there are only warnings. */
 export async function doctorCommand(context: Context, given: Options<'doctor'>): Promise<CommandResult> {
@@ -159,7 +159,7 @@ async function doctorOfFiles(
   paths: readonly string[],
   given: Options<'doctor'>,
 ): Promise<CommandResult> {
-  const { examineConfigFiles } = await import('../../../doctor/settings/findings.js');
+  const { examineConfigFiles } = await import('../../../doctor/settings/findings.ts');
   const release = parseRelease(given.etcdVersion);
   const { read, members, ...report } = await examineConfigFiles(paths, {
     release,

@@ -1,4 +1,4 @@
-import { exitCodes } from '../../../util/errors/errors.js';
+import { exitCodes } from '../../../util/errors/errors.ts';
 
 interface EndSignal {
   readonly signal: AbortSignal;

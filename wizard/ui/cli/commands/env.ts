@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { removeRelocation } from '../../../artifacts/kit-relocation.js';
-import { kitFiles } from '../../../dir/layout.js';
-import { requireIssuedKit } from '../../../operations/users/issued-kit.js';
-import { withPathsIn } from '../../../operations/users/kit-folder.js';
-import { invalidAnswerError } from '../../../operations/users/refusals.js';
-import { rootUserAndRole } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { readWorkspace } from './plan-file.js';
+import { removeRelocation } from '../../../artifacts/kit-relocation.ts';
+import { kitFiles } from '../../../dir/layout.ts';
+import { requireIssuedKit } from '../../../operations/users/issued-kit.ts';
+import { withPathsIn } from '../../../operations/users/kit-folder.ts';
+import { invalidAnswerError } from '../../../operations/users/refusals.ts';
+import { rootUserAndRole } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { readWorkspace } from './plan-file.ts';
 
 /** Runs `quorate env`. It prints no secret: the shell reads a password from the kit's file. */
 export async function envCommand(context: Context, { user: typed }: Options<'env'>): Promise<void> {

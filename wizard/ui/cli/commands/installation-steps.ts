@@ -1,18 +1,18 @@
 // Tells the user how to install the files of members that Quorate does not log in to.
 
 import { join } from 'node:path';
-import { membersFolder } from '../../../dir/layout.js';
-import { installerHint, writeInstallersWords } from '../../../members/runtime/installer-hints.js';
-import { findOutdatedInstallers, findWrittenInstallers } from '../../../members/runtime/written-installers.js';
-import type { Workspace } from '../../../members/workspace.js';
-import type { PendingChanges } from '../../../operations/apply/changes.js';
-import { stepAfterInstallers } from '../../../operations/deploy/installer-steps.js';
-import type { Change } from '../../../operations/edits/change.js';
-import { awaitsInstallation } from '../../../operations/member-state/has-run.js';
-import { isFilesOnly, type Member } from '../../../plan/plan.js';
-import { command, renderCommand } from '../../../util/errors/hints.js';
-import { hintLine } from '../report.js';
-import type { Terminal } from '../terminal.js';
+import { membersFolder } from '../../../dir/layout.ts';
+import { installerHint, writeInstallersWords } from '../../../members/runtime/installer-hints.ts';
+import { findOutdatedInstallers, findWrittenInstallers } from '../../../members/runtime/written-installers.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { PendingChanges } from '../../../operations/apply/changes.ts';
+import { stepAfterInstallers } from '../../../operations/deploy/installer-steps.ts';
+import type { Change } from '../../../operations/edits/change.ts';
+import { awaitsInstallation } from '../../../operations/member-state/has-run.ts';
+import { isFilesOnly, type Member } from '../../../plan/plan.ts';
+import { command, renderCommand } from '../../../util/errors/hints.ts';
+import { hintLine } from '../report.ts';
+import type { Terminal } from '../terminal.ts';
 
 /** Suggests the steps that follow once the installers of these members are written. */
 export function suggestRunningInstallers(terminal: Terminal, members: readonly Member[]): void {

@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { type EtcdClient, findEtcdctlProxy } from '#cluster';
-import type { KitCheck } from '../../../access/try-kit.js';
-import { readPassword } from '../../../dir/passwords.js';
-import type { KitFolder } from '../../../operations/users/kit-folder.js';
-import type { Context } from '../command.js';
-import type { Terminal } from '../terminal.js';
-import { openStore } from './store-connection.js';
+import type { KitCheck } from '../../../access/try-kit.ts';
+import { readPassword } from '../../../dir/passwords.ts';
+import type { KitFolder } from '../../../operations/users/kit-folder.ts';
+import type { Context } from '../command.ts';
+import type { Terminal } from '../terminal.ts';
+import { openStore } from './store-connection.ts';
 
 const colors = { ok: 'green', failed: 'red', 'left-out': 'dim' } as const;
 const labels = { ok: 'ok', failed: 'failed', 'left-out': 'not tested' } as const;

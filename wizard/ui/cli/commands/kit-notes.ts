@@ -1,7 +1,7 @@
-import { approvedUsers } from '../../../access/history/log.js';
-import { readPortalUsers } from '../../../access/records/synchronize.js';
-import { invitedUsersOf, type Plan } from '../../../plan/plan.js';
-import { formatNames } from '../../../util/format.js';
+import { approvedUsers } from '../../../access/history/log.ts';
+import { readPortalUsers } from '../../../access/records/synchronize.ts';
+import { invitedUsersOf, type Plan } from '../../../plan/plan.ts';
+import { formatNames } from '../../../util/format.ts';
 
 // What users have to do when their client kits have changed.
 

@@ -4,16 +4,16 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathExists, readCertificate, readText } from '#pki';
 import { renewKitLine } from '#templates';
-import { testGrantedAccess } from '../../../access/try-kit.js';
-import { planFile } from '../../../dir/layout.js';
-import { clusterOfSettings } from '../../../operations/portal/kit-name.js';
-import type { KitFolder } from '../../../operations/users/kit-folder.js';
-import { type ExitCode, exitCodes } from '../../../util/errors/errors.js';
-import { formatTimestamp } from '../../../util/format.js';
-import type { Context } from '../command.js';
-import { connectWithKit, printKitChecks } from './kit-checks.js';
-import { findKitsBelow, readKitIfPresent } from './nearby-kits.js';
-import { nearbyPlanHint } from './plan-file.js';
+import { testGrantedAccess } from '../../../access/try-kit.ts';
+import { planFile } from '../../../dir/layout.ts';
+import { clusterOfSettings } from '../../../operations/portal/kit-name.ts';
+import type { KitFolder } from '../../../operations/users/kit-folder.ts';
+import { type ExitCode, exitCodes } from '../../../util/errors/errors.ts';
+import { formatTimestamp } from '../../../util/format.ts';
+import type { Context } from '../command.ts';
+import { connectWithKit, printKitChecks } from './kit-checks.ts';
+import { findKitsBelow, readKitIfPresent } from './nearby-kits.ts';
+import { nearbyPlanHint } from './plan-file.ts';
 
 /**
  * Finds the client kit to test if DIR has no plan. If `--dir` or QUORATE_DIR is set, only that folder is checked.

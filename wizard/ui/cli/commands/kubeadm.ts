@@ -1,17 +1,17 @@
 import { kubeadmVersions } from '#templates';
-import { reportDifference } from '../../../access/difference.js';
-import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../../dir/control-plane.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../../members/workspace.js';
-import { copyToControlPlaneHint, uploadToControlPlane } from '../../../operations/kubernetes/bundles.js';
-import { addControlPlane } from '../../../operations/kubernetes/control-plane.js';
-import { apiServerUser } from '../../../plan/applications.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import type { CommandResult } from '../result.js';
-import { readPlan } from './plan-file.js';
+import { reportDifference } from '../../../access/difference.ts';
+import { controlPlaneCopies, manualCopyHost, recordControlPlaneCopy } from '../../../dir/control-plane.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../../members/workspace.ts';
+import { copyToControlPlaneHint, uploadToControlPlane } from '../../../operations/kubernetes/bundles.ts';
+import { addControlPlane } from '../../../operations/kubernetes/control-plane.ts';
+import { apiServerUser } from '../../../plan/applications.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
+import { readPlan } from './plan-file.ts';
 
 export async function kubeadmCommand(
   context: Context,

@@ -1,20 +1,20 @@
-import { alarmKinds, compactTo, currentRevision, defragmentSequentially } from '../../../members/client/maintenance.js';
-import { respondingMembers } from '../../../members/client/survey.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { selectMembersByName } from '../../../operations/deploy/deploy.js';
-import { warnOfAlarms } from '../../../operations/start/alarms.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { escapeInvisible, formatMegabytes } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { reportError } from '../report.js';
-import type { CommandResult } from '../result.js';
-import { requireConfirmation } from './confirm.js';
-import { refuseOnHost } from './on-host.js';
-import { readPlan } from './plan-file.js';
-import { withClient } from './store-connection.js';
+import { alarmKinds, compactTo, currentRevision, defragmentSequentially } from '../../../members/client/maintenance.ts';
+import { respondingMembers } from '../../../members/client/survey.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { selectMembersByName } from '../../../operations/deploy/deploy.ts';
+import { warnOfAlarms } from '../../../operations/start/alarms.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { escapeInvisible, formatMegabytes } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { reportError } from '../report.ts';
+import type { CommandResult } from '../result.ts';
+import { requireConfirmation } from './confirm.ts';
+import { refuseOnHost } from './on-host.ts';
+import { readPlan } from './plan-file.ts';
+import { withClient } from './store-connection.ts';
 
 function wholeNumber(what: string, text: string, max: number): number {
   if (/^\d{1,16}$/.test(text) && Number(text) >= 1 && Number(text) <= max) return Number(text);

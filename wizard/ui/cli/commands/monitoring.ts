@@ -1,10 +1,10 @@
 import { join, relative, resolve } from 'node:path';
 import { monitoringFiles, quoteShellIfNeeded } from '#templates';
-import { writeMonitoringFiles } from '../../../operations/health/monitoring.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { type CommandResult, printSummary } from '../result.js';
-import { readPlan } from './plan-file.js';
+import { writeMonitoringFiles } from '../../../operations/health/monitoring.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { type CommandResult, printSummary } from '../result.ts';
+import { readPlan } from './plan-file.ts';
 
 export async function monitoringCommand(context: Context, given: Options<'monitoring'>): Promise<CommandResult> {
   const { terminal } = context;

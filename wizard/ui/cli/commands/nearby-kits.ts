@@ -3,7 +3,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { findKit, type KitFolder } from '../../../operations/users/kit-folder.js';
+import { findKit, type KitFolder } from '../../../operations/users/kit-folder.ts';
 
 const maxFoldersSearched = 1_000;
 

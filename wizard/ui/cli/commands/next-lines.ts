@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
-import { kitFolder } from '../../../dir/layout.js';
-import { usesMlDsa } from '../../../plan/ml-dsa-checks.js';
-import type { PlanPermission } from '../../../plan/permissions.js';
-import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { findInPath } from '../../../util/find-in-path.js';
-import type { Context } from '../command.js';
+import { kitFolder } from '../../../dir/layout.ts';
+import { usesMlDsa } from '../../../plan/ml-dsa-checks.ts';
+import type { PlanPermission } from '../../../plan/permissions.ts';
+import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { findInPath } from '../../../util/find-in-path.ts';
+import type { Context } from '../command.ts';
 
 // Suggested next commands.
 
@@ -90,8 +90,8 @@ export async function suggestUpkeep(
 ): Promise<void> {
   if (started.length < plan.members.length) return;
   const [{ readUpkeepResults }, { hasTimer }] = await Promise.all([
-    import('../../../dir/upkeep-record.js'),
-    import('../../../operations/timer/timer.js'),
+    import('../../../dir/upkeep-record.ts'),
+    import('../../../operations/timer/timer.ts'),
   ]);
   if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.next('for daily backups and renewed certificates', command('upkeep --install'));

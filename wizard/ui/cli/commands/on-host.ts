@@ -2,14 +2,14 @@
 
 import { join } from 'node:path';
 import { pathExists } from '#pki';
-import { planFile } from '../../../dir/layout.js';
+import { planFile } from '../../../dir/layout.ts';
 import {
   defaultHostFolder,
   type HostInstallation,
   readInstallation,
-} from '../../../operations/upkeep/on-host/installation.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { ConnectionOptions, Context } from '../command.js';
+} from '../../../operations/upkeep/on-host/installation.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { ConnectionOptions, Context } from '../command.ts';
 
 /**
  * Finds the member that is installed on this host, in the folder given by `--dir` or else in the default folder.

@@ -3,10 +3,10 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { planFile } from '../../../dir/layout.js';
-import { parsePlanText } from '../../../plan/parse.js';
-import { clientUrl, type Plan } from '../../../plan/plan.js';
-import type { Context } from '../command.js';
+import { planFile } from '../../../dir/layout.ts';
+import { parsePlanText } from '../../../plan/parse.ts';
+import { clientUrl, type Plan } from '../../../plan/plan.ts';
+import type { Context } from '../command.ts';
 
 export function noteOtherKit({ environment, terminal, dir }: Context, plan: Plan, used: 'kit' | 'dir'): void {
   const endpoints = environment.ETCDCTL_ENDPOINTS;

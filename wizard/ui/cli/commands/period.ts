@@ -1,6 +1,6 @@
 import { dayMs } from '#pki';
-import { parseDuration, refuseAmbiguousDuration } from '../../../plan/until.js';
-import { usageError } from '../../../util/errors/usage.js';
+import { parseDuration, refuseAmbiguousDuration } from '../../../plan/until.ts';
+import { usageError } from '../../../util/errors/usage.ts';
 
 /** Converts the value of an option to milliseconds. It is a duration as for `--until`, or a number of days. */
 export function parsePeriodOption(flag: string, text: string | undefined): number | undefined {

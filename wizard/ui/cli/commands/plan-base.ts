@@ -2,17 +2,17 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { planFile } from '../../../dir/layout.js';
-import { listChangesBetween } from '../../../operations/apply/between-plans.js';
-import { parsePlanText } from '../../../plan/parse.js';
-import { exitCodes } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { pluralize } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { printPlanFinding } from '../report.js';
-import type { CommandResult } from '../result.js';
-import { printChangeLines, printChangeWarnings } from './changes.js';
+import { planFile } from '../../../dir/layout.ts';
+import { listChangesBetween } from '../../../operations/apply/between-plans.ts';
+import { parsePlanText } from '../../../plan/parse.ts';
+import { exitCodes } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { pluralize } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { printPlanFinding } from '../report.ts';
+import type { CommandResult } from '../result.ts';
+import { printChangeLines, printChangeWarnings } from './changes.ts';
 
 /** @throws {@link WizardError} `usage` if an option needs more than the two plans. */
 export function requireOnlyBase(given: Options<'plan'>): void {

@@ -3,21 +3,21 @@ import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { modeOf, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { copyRecordCommand } from '../../../dir/applied-plan.js';
-import { readDirKeyType } from '../../../dir/key-type.js';
-import { appliedPlanFile, kitsFolder, membersFolder, pkiFolder, planFile } from '../../../dir/layout.js';
-import { readDirPlan, withPendingEdits } from '../../../dir/plan-store.js';
-import { allowTunnels } from '../../../members/runtime/runtimes.js';
-import type { Workspace } from '../../../members/workspace.js';
-import { openWorkspace } from '../../../members/workspace.js';
-import { type Plan, standalonePlan } from '../../../plan/plan.js';
-import type { FieldPath } from '../../../plan/selected-fields.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command, commandOn } from '../../../util/errors/hints.js';
-import { type Context, defaultDir } from '../command.js';
-import { printPlanFinding } from '../report.js';
-import { findKitsBelow } from './nearby-kits.js';
-import { noteOtherKit } from './other-kit.js';
+import { copyRecordCommand } from '../../../dir/applied-plan.ts';
+import { readDirKeyType } from '../../../dir/key-type.ts';
+import { appliedPlanFile, kitsFolder, membersFolder, pkiFolder, planFile } from '../../../dir/layout.ts';
+import { readDirPlan, withPendingEdits } from '../../../dir/plan-store.ts';
+import { allowTunnels } from '../../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { openWorkspace } from '../../../members/workspace.ts';
+import { type Plan, standalonePlan } from '../../../plan/plan.ts';
+import type { FieldPath } from '../../../plan/selected-fields.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command, commandOn } from '../../../util/errors/hints.ts';
+import { type Context, defaultDir } from '../command.ts';
+import { printPlanFinding } from '../report.ts';
+import { findKitsBelow } from './nearby-kits.ts';
+import { noteOtherKit } from './other-kit.ts';
 
 interface ReadOptions {
   /** Also print the warnings that most commands omit. */

@@ -1,16 +1,16 @@
 import { basename, resolve } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
-import { buildReleaseArchive, switchReleaseCommand, writeReleaseFile } from '../../../members/packaging/archive.js';
-import type { Platform } from '../../../members/packaging/contents.js';
-import { buildDebianPackage } from '../../../members/packaging/debian.js';
-import { buildContainerImage, chooseImagePlatform } from '../../../members/packaging/image.js';
-import { withTokenSupport } from '../../../members/packaging/own-platform.js';
-import { choosePlatform, parseArchitecture } from '../../../members/packaging/platform.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { formatMegabytes } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import type { CommandResult } from '../result.js';
+import { buildReleaseArchive, switchReleaseCommand, writeReleaseFile } from '../../../members/packaging/archive.ts';
+import type { Platform } from '../../../members/packaging/contents.ts';
+import { buildDebianPackage } from '../../../members/packaging/debian.ts';
+import { buildContainerImage, chooseImagePlatform } from '../../../members/packaging/image.ts';
+import { withTokenSupport } from '../../../members/packaging/own-platform.ts';
+import { choosePlatform, parseArchitecture } from '../../../members/packaging/platform.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { formatMegabytes } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
 
 /** An output format, identified by the file name extension. */
 interface Form {

@@ -1,23 +1,23 @@
 import { resolve } from 'node:path';
 import { ensureFolder } from '#pki';
-import { updateBundles } from '../../../artifacts/bundles.js';
-import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../../dir/dir-copy.js';
-import { protectFromGit } from '../../../dir/gitignore.js';
-import { withLock } from '../../../dir/lock.js';
-import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { readLastDirCopy } from '../../../operations/sharing/contents.js';
-import { isSupersededBy } from '../../../operations/sharing/copy-lineage.js';
-import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../../operations/sharing/install.js';
-import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../../operations/sharing/pull.js';
-import { sshArgumentSchema } from '../../../plan/operation-schema.js';
-import { isFilesOnly, standalonePlan } from '../../../plan/plan.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { escapeInvisible, pluralize } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import type { CommandResult } from '../result.js';
-import { findPlan, readPlan } from './plan-file.js';
+import { updateBundles } from '../../../artifacts/bundles.ts';
+import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../../dir/dir-copy.ts';
+import { protectFromGit } from '../../../dir/gitignore.ts';
+import { withLock } from '../../../dir/lock.ts';
+import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { readLastDirCopy } from '../../../operations/sharing/contents.ts';
+import { isSupersededBy } from '../../../operations/sharing/copy-lineage.ts';
+import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../../operations/sharing/install.ts';
+import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../../operations/sharing/pull.ts';
+import { sshArgumentSchema } from '../../../plan/operation-schema.ts';
+import { isFilesOnly, standalonePlan } from '../../../plan/plan.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { escapeInvisible, pluralize } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
+import { findPlan, readPlan } from './plan-file.ts';
 
 /**
  * Returns the fingerprints of the keys that may sign a copy of DIR. These come from `--fingerprint`, or else from the

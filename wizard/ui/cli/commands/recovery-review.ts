@@ -8,14 +8,14 @@ import {
   recoveryLines,
   recoveryWarnings,
   summarizeProblem,
-} from '../../../members/rollout/recovery/describe.js';
-import type { PlannedRecovery } from '../../../operations/recovery/recover.js';
-import type { AccessOutcome } from '../../../operations/restore/present-access.js';
-import type { RestoreResult } from '../../../operations/restore/restore.js';
-import { command } from '../../../util/errors/hints.js';
-import { formatNames, quoteIfNeeded } from '../../../util/format.js';
-import type { GlobalOptions } from '../command.js';
-import type { Terminal } from '../terminal.js';
+} from '../../../members/rollout/recovery/describe.ts';
+import type { PlannedRecovery } from '../../../operations/recovery/recover.ts';
+import type { AccessOutcome } from '../../../operations/restore/present-access.ts';
+import type { RestoreResult } from '../../../operations/restore/restore.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { formatNames, quoteIfNeeded } from '../../../util/format.ts';
+import type { GlobalOptions } from '../command.ts';
+import type { Terminal } from '../terminal.ts';
 
 /** Prints the steps at once, because held messages would follow their result. */
 export function printRecovery(terminal: Terminal, recovery: PlannedRecovery, isConfirmed: boolean): void {

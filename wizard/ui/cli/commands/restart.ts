@@ -1,20 +1,20 @@
-import { prepareRestart } from '../../../access/restarts/close.js';
-import { minorOf } from '../../../members/engine/etcd-upgrades.js';
-import { describePreparations } from '../../../members/rollout/describe.js';
-import type { MinorChange } from '../../../members/runtime/driver.js';
-import type { Workspace } from '../../../members/workspace.js';
-import { selectMembersByName } from '../../../operations/deploy/deploy.js';
-import { orderForRestart, restartInTurn } from '../../../operations/members/restart.js';
-import type { Member } from '../../../plan/plan.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { formatNames } from '../../../util/format.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { confirm, confirmChange } from '../prompts/ask.js';
-import { type CommandResult, printSummary } from '../result.js';
-import { refuseOnHost } from './on-host.js';
-import { readWorkspace } from './plan-file.js';
+import { prepareRestart } from '../../../access/restarts/close.ts';
+import { minorOf } from '../../../members/engine/etcd-upgrades.ts';
+import { describePreparations } from '../../../members/rollout/describe.ts';
+import type { MinorChange } from '../../../members/runtime/driver.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { selectMembersByName } from '../../../operations/deploy/deploy.ts';
+import { orderForRestart, restartInTurn } from '../../../operations/members/restart.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { formatNames } from '../../../util/format.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { confirm, confirmChange } from '../prompts/ask.ts';
+import { type CommandResult, printSummary } from '../result.ts';
+import { refuseOnHost } from './on-host.ts';
+import { readWorkspace } from './plan-file.ts';
 
 export async function restartCommand(context: Context, given: Options<'restart'>): Promise<CommandResult> {
   const { dir } = context;

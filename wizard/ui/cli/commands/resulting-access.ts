@@ -1,19 +1,19 @@
 // The prompts and output that are shared by the commands that grant a role.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { AccessDifference } from '../../../access/access-difference.js';
-import { describeEnd } from '../../../access/difference.js';
-import { describeRole, type HeldRole, inheritedEndDate, type UserAccess } from '../../../access/resulting.js';
-import type { ConfirmShortening, WrittenDecision } from '../../../operations/users/commit.js';
-import type { GrantResult } from '../../../operations/users/grant.js';
-import { formatEndDate } from '../../../plan/until.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { quoteIfNeeded } from '../../../util/format.js';
-import type { Context } from '../command.js';
-import type { Fact } from '../layout.js';
-import { confirm, confirmChange } from '../prompts/ask.js';
-import type { Summary } from '../result.js';
-import { parseUntilOption } from './until.js';
+import type { AccessDifference } from '../../../access/access-difference.ts';
+import { describeEnd } from '../../../access/difference.ts';
+import { describeRole, type HeldRole, inheritedEndDate, type UserAccess } from '../../../access/resulting.ts';
+import type { ConfirmShortening, WrittenDecision } from '../../../operations/users/commit.ts';
+import type { GrantResult } from '../../../operations/users/grant.ts';
+import { formatEndDate } from '../../../plan/until.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { quoteIfNeeded } from '../../../util/format.ts';
+import type { Context } from '../command.ts';
+import type { Fact } from '../layout.ts';
+import { confirm, confirmChange } from '../prompts/ask.ts';
+import type { Summary } from '../result.ts';
+import { parseUntilOption } from './until.ts';
 
 interface EndDateOptions {
   readonly until?: string | undefined;

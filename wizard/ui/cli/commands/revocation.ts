@@ -1,22 +1,22 @@
 // What the commands that revoke certificates share.
 
-import { enforcementSteps } from '../../../access/probes/revocations.js';
-import { isRefuted, membersOf, type Verification } from '../../../access/probes/verification.js';
-import { findRestartObstacle } from '../../../access/restarts/close.js';
-import { openWorkspace, type Workspace } from '../../../members/workspace.js';
-import type { EndedCredentials } from '../../../operations/credentials/end.js';
-import { acceptedCertificates, type Credential, isOpenConnection } from '../../../operations/credentials/list.js';
-import { reportWhatStillWorks } from '../../../operations/credentials/report.js';
-import { verifyEndedCredentials } from '../../../operations/credentials/verify.js';
-import { deliverRevocations, reportCrlDistribution } from '../../../operations/deliver-certificates.js';
-import { mayHaveRun } from '../../../operations/member-state/has-run.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { ExitCode } from '../../../util/errors/errors.js';
-import { renderHint } from '../../../util/errors/hints.js';
-import { leaveStep } from '../../../util/errors/work.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { printSummary, type Summary } from '../result.js';
+import { enforcementSteps } from '../../../access/probes/revocations.ts';
+import { isRefuted, membersOf, type Verification } from '../../../access/probes/verification.ts';
+import { findRestartObstacle } from '../../../access/restarts/close.ts';
+import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
+import type { EndedCredentials } from '../../../operations/credentials/end.ts';
+import { acceptedCertificates, type Credential, isOpenConnection } from '../../../operations/credentials/list.ts';
+import { reportWhatStillWorks } from '../../../operations/credentials/report.ts';
+import { verifyEndedCredentials } from '../../../operations/credentials/verify.ts';
+import { deliverRevocations, reportCrlDistribution } from '../../../operations/deliver-certificates.ts';
+import { mayHaveRun } from '../../../operations/member-state/has-run.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { ExitCode } from '../../../util/errors/errors.ts';
+import { renderHint } from '../../../util/errors/hints.ts';
+import { leaveStep } from '../../../util/errors/work.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { printSummary, type Summary } from '../result.ts';
 
 type RestartOptions = Pick<Options<'cert revoke'>, 'restart'>;
 

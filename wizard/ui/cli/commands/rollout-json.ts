@@ -1,5 +1,5 @@
-import type { PlannedRollout } from '../../../members/rollout/rollout.js';
-import type { RolloutStep } from '../../../members/runtime/driver.js';
+import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
+import type { RolloutStep } from '../../../members/runtime/driver.ts';
 
 function stepJson(step: RolloutStep): object {
   const { member, kind, scope } = step;

@@ -10,11 +10,11 @@ import {
   preloadLazyModules,
   readMemberConfig,
 } from '#cluster/server';
-import { type ExitCode, exitCodes } from '../../../util/errors/errors.js';
-import { tuneGarbageCollector } from '../../../util/v8-flags.js';
-import { version } from '../../../version.js';
-import { abortOnSignals, untilAborted } from './end-signal.js';
-import { notifySystemd } from './notify-systemd.js';
+import { type ExitCode, exitCodes } from '../../../util/errors/errors.ts';
+import { tuneGarbageCollector } from '../../../util/v8-flags.ts';
+import { version } from '../../../version.ts';
+import { abortOnSignals, untilAborted } from './end-signal.ts';
+import { notifySystemd } from './notify-systemd.ts';
 
 const isHelp = (arg: string): boolean => ['--help', '-help', '-h'].includes(arg);
 const isVersion = (arg: string): boolean => ['--version', '-version'].includes(arg);

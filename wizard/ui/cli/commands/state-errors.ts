@@ -1,13 +1,13 @@
 import { connectionFailureOf } from '#cluster';
-import { missingCaError, needsCaImport } from '../../../artifacts/missing-ca.js';
-import { upCommandLine } from '../../../members/runtime/hints.js';
-import { isStopped, runtimeFor } from '../../../members/runtime/runtimes.js';
-import type { Plan } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import type { Options } from '../catalogue/options.js';
-import type { ConnectionOptions, Context, GlobalOptions } from '../command.js';
-import { findPlan } from './plan-file.js';
+import { missingCaError, needsCaImport } from '../../../artifacts/missing-ca.ts';
+import { upCommandLine } from '../../../members/runtime/hints.ts';
+import { isStopped, runtimeFor } from '../../../members/runtime/runtimes.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { ConnectionOptions, Context, GlobalOptions } from '../command.ts';
+import { findPlan } from './plan-file.ts';
 
 /** Says why a member refuses connections, with the command that starts or moves it. */
 async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<Error> {

@@ -1,10 +1,10 @@
 // The human-readable output of `quorate status`.
 
 import { quoteShellIfNeeded } from '#templates';
-import { kitsFolder } from '../../../dir/layout.js';
-import { type DoctorFinding, groupFindings } from '../../../doctor/finding.js';
-import { enginesByName } from '../../../members/engine/engines.js';
-import { areStopped, memberLabel } from '../../../operations/health/members.js';
+import { kitsFolder } from '../../../dir/layout.ts';
+import { type DoctorFinding, groupFindings } from '../../../doctor/finding.ts';
+import { enginesByName } from '../../../members/engine/engines.ts';
+import { areStopped, memberLabel } from '../../../operations/health/members.ts';
 import {
   type CertificateReport,
   certificateLabel,
@@ -12,14 +12,14 @@ import {
   isRenewalDue,
   type MemberReport,
   type StatusReport,
-} from '../../../operations/health/report.js';
-import type { EngineName } from '../../../plan/plan.js';
-import { command } from '../../../util/errors/hints.js';
-import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../../util/format.js';
-import { stableNodePath } from '../../../util/macos.js';
-import { mainScriptPath } from '../../../version.js';
-import type { Context } from '../command.js';
-import type { Terminal } from '../terminal.js';
+} from '../../../operations/health/report.ts';
+import type { EngineName } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { escapeInvisible, formatMegabytes, formatTimestamp, pluralize } from '../../../util/format.ts';
+import { stableNodePath } from '../../../util/macos.ts';
+import { mainScriptPath } from '../../../version.ts';
+import type { Context } from '../command.ts';
+import type { Terminal } from '../terminal.ts';
 
 const shown = (value: number | string | undefined): string => (value === undefined ? '-' : String(value));
 

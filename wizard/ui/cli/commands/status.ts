@@ -1,28 +1,28 @@
 import { privateMode } from '#pki';
-import { buildAccessMatrix } from '../../../access/matrix.js';
-import { toUsersAndRoles } from '../../../access/users-and-roles.js';
-import { readRestoreHistory } from '../../../dir/restore-history.js';
-import type { DoctorFinding } from '../../../doctor/finding.js';
-import { findingJson } from '../../../doctor/finding.js';
-import { openWorkspace } from '../../../members/workspace.js';
-import { collectEndpointStatus, hasLostAuth } from '../../../operations/health/collect.js';
-import { isLateAccess } from '../../../operations/health/end-dates.js';
-import { type Health, ifReadable } from '../../../operations/health/health.js';
-import { isHealthUnknown, isNotInstalled } from '../../../operations/health/members.js';
-import { observeHealth } from '../../../operations/health/observe.js';
-import { areOperational, isRenewalDue } from '../../../operations/health/report.js';
-import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../../operations/health/summary.js';
-import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
-import { portalUrl } from '../../../plan/plan.js';
-import { exitCodes } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { writeOutput } from '../output.js';
-import type { CommandResult } from '../result.js';
-import { findOwnKit, kitStatus } from './kit-status.js';
-import { findHostInstallation } from './on-host.js';
-import { readPlan } from './plan-file.js';
+import { buildAccessMatrix } from '../../../access/matrix.ts';
+import { toUsersAndRoles } from '../../../access/users-and-roles.ts';
+import { readRestoreHistory } from '../../../dir/restore-history.ts';
+import type { DoctorFinding } from '../../../doctor/finding.ts';
+import { findingJson } from '../../../doctor/finding.ts';
+import { openWorkspace } from '../../../members/workspace.ts';
+import { collectEndpointStatus, hasLostAuth } from '../../../operations/health/collect.ts';
+import { isLateAccess } from '../../../operations/health/end-dates.ts';
+import { type Health, ifReadable } from '../../../operations/health/health.ts';
+import { isHealthUnknown, isNotInstalled } from '../../../operations/health/members.ts';
+import { observeHealth } from '../../../operations/health/observe.ts';
+import { areOperational, isRenewalDue } from '../../../operations/health/report.ts';
+import { findEndpointProblems, type HealthSummary, summarizeHealth } from '../../../operations/health/summary.ts';
+import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.ts';
+import { portalUrl } from '../../../plan/plan.ts';
+import { exitCodes } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { writeOutput } from '../output.ts';
+import type { CommandResult } from '../result.ts';
+import { findOwnKit, kitStatus } from './kit-status.ts';
+import { findHostInstallation } from './on-host.ts';
+import { readPlan } from './plan-file.ts';
 import {
   healthOf,
   sayBackup,
@@ -31,8 +31,8 @@ import {
   sayFindings,
   sayMembers,
   sayTables,
-} from './status-tables.js';
-import { withClient } from './store-connection.js';
+} from './status-tables.ts';
+import { withClient } from './store-connection.ts';
 
 async function writePage(
   { terminal, now }: Context,
@@ -40,7 +40,7 @@ async function writePage(
   summary: HealthSummary,
   file: string,
 ): Promise<void> {
-  const { statusPage } = await import('../../../portal/pages/status-page.js');
+  const { statusPage } = await import('../../../portal/pages/status-page.ts');
   const live = ifReadable(cluster)?.access ?? { unknown: 'no member is serving' };
   const [access, source] =
     'unknown' in live

@@ -1,15 +1,15 @@
 import { EtcdClient } from '#cluster';
 import { type ClientFilePaths, type ClientFiles, parseCertificate, readClientFiles } from '#pki';
-import { otherEndpoints } from '../../../doctor/members.js';
-import { connectAsRoot } from '../../../members/client/client.js';
-import { rootUserAndRole } from '../../../plan/plan.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { resolveOptionalPath } from '../catalogue/options.js';
-import type { ConnectionOptions, Context } from '../command.js';
-import { passwordVariable, readSecretFromEnv } from '../given-secrets.js';
-import { findHostInstallation, hostConnectionOptions } from './on-host.js';
-import { findPlan, nearbyPlanHint, requirePlanFile } from './plan-file.js';
+import { otherEndpoints } from '../../../doctor/members.ts';
+import { connectAsRoot } from '../../../members/client/client.ts';
+import { rootUserAndRole } from '../../../plan/plan.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { resolveOptionalPath } from '../catalogue/options.ts';
+import type { ConnectionOptions, Context } from '../command.ts';
+import { passwordVariable, readSecretFromEnv } from '../given-secrets.ts';
+import { findHostInstallation, hostConnectionOptions } from './on-host.ts';
+import { findPlan, nearbyPlanHint, requirePlanFile } from './plan-file.ts';
 
 // Connections to any etcd v3 endpoint, with or without a plan.
 

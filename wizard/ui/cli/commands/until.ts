@@ -1,9 +1,9 @@
-import type { Session } from '../../../dir/session.js';
-import { type EndDateFormat, formatEndDate, formatExactEndDate, resolveEndDate } from '../../../plan/until.js';
-import type { Options } from '../catalogue/options.js';
-import type { Terminal } from '../terminal.js';
+import type { Session } from '../../../dir/session.ts';
+import { type EndDateFormat, formatEndDate, formatExactEndDate, resolveEndDate } from '../../../plan/until.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Terminal } from '../terminal.ts';
 
-export { noEndDate } from '../../../plan/until.js';
+export { noEndDate } from '../../../plan/until.ts';
 
 /** Converts `--until`, a date or a duration, to the plan's format. */
 export function parseUntilOption(

@@ -2,26 +2,26 @@
 
 import { join } from 'node:path';
 import { PkiError, readText } from '#pki';
-import { describeLostRecord, readRecord } from '../../../dir/applied-plan.js';
-import { planFile } from '../../../dir/layout.js';
-import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/plan-store.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { reopenWorkspace } from '../../../members/workspace.js';
-import { formatFields } from '../../../plan/differences.js';
-import { exitCodes, WizardError } from '../../../util/errors/errors.js';
-import { command } from '../../../util/errors/hints.js';
-import { isBeforeWork } from '../../../util/errors/work.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { printResult } from '../result.js';
-import { printChanges, printChangeWarnings } from './changes.js';
-import { readPlan, readWorkspace, withEditedPlan } from './plan-file.js';
+import { describeLostRecord, readRecord } from '../../../dir/applied-plan.ts';
+import { planFile } from '../../../dir/layout.ts';
+import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/plan-store.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { reopenWorkspace } from '../../../members/workspace.ts';
+import { formatFields } from '../../../plan/differences.ts';
+import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { isBeforeWork } from '../../../util/errors/work.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { printResult } from '../result.ts';
+import { printChanges, printChangeWarnings } from './changes.ts';
+import { readPlan, readWorkspace, withEditedPlan } from './plan-file.ts';
 
 /** Applies the edits as `quorate apply` does, but leaves stopped members to `up`. Returns false if they are declined. */
 async function applyEdits(context: Context, given: Options<'up'>): Promise<boolean> {
   const { terminal } = context;
-  const { applyAndReport, confirmChanges } = await import('./apply.js');
-  const { planApply } = await import('../../../operations/apply/apply.js');
+  const { applyAndReport, confirmChanges } = await import('./apply.ts');
+  const { planApply } = await import('../../../operations/apply/apply.ts');
   const workspace = await readWorkspace(await withEditedPlan(context));
   workspace.runtime.driver.requireLocal();
   const planned = await planApply(workspace, { starts: false });
@@ -49,7 +49,7 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
   // Starting some members, or an empty cluster, is a repair, and no time for other changes.
   const isRepair = (given.members ?? []).length > 0 || given.newCluster === true;
   if (pending === undefined || isRepair || !(given.yes === true || context.terminal.interactive)) return pending;
-  const { guardChange } = await import('../../../operations/guard.js');
+  const { guardChange } = await import('../../../operations/guard.ts');
   const code = await guardChange(
     context,
     { name: 'up', changesDir: true, applies: 'plan', endsAccess: true },
@@ -60,7 +60,7 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
 
 /** Whether the plan file takes away access. One that can't be read may do so. */
 async function mayWithdrawAccess({ dir, now }: Context): Promise<boolean> {
-  const { withdrawsAccess } = await import('../../../operations/apply/withdrawals.js');
+  const { withdrawsAccess } = await import('../../../operations/apply/withdrawals.ts');
   const applied = await readAppliedPlan(dir);
   const edited = await readText(join(dir, planFile))
     .then((text) => parseDirPlan(dir, text))

@@ -1,12 +1,12 @@
 // Lets `quorate upkeep` wait and retry in two cases that stop other commands: DIR is locked, or another administrator
 // has changed the cluster.
 
-import { takeLock } from '../../../dir/lock.js';
-import { recordRefusedUpkeep } from '../../../operations/upkeep/upkeep.js';
-import { type ExitCode, WizardError } from '../../../util/errors/errors.js';
-import type { Options } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { runGuarded } from '../guard.js';
+import { takeLock } from '../../../dir/lock.ts';
+import { recordRefusedUpkeep } from '../../../operations/upkeep/upkeep.ts';
+import { type ExitCode, WizardError } from '../../../util/errors/errors.ts';
+import type { Options } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { runGuarded } from '../guard.ts';
 
 const lockTimeoutMs = 15 * 60_000;
 /** How often to try the guard. Each attempt waits up to 90 s for the lease on the hosts. */
@@ -34,7 +34,7 @@ async function prepareRetry(context: Context, { identity }: Options<'upkeep'>, r
   if (hasCode(refusal, 'busy') && !context.terminal.interactive) return;
   // `host-unfit` can also mean an outdated DIR: after a CA rotation, the hosts seem to belong to another cluster.
   if (identity === undefined || !hasCode(refusal, 'stale-dir', 'host-unfit')) throw refusal;
-  const { pullIfOutdated } = await import('./pull.js');
+  const { pullIfOutdated } = await import('./pull.ts');
   if (!(await pullIfOutdated(context, identity))) throw refusal;
 }
 

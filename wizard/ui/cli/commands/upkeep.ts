@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { ClusterError } from '#cluster';
 import { authorityState, openAuthority, PkiError } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { pkiFolder } from '../../../dir/layout.js';
-import { foreignOwner } from '../../../dir/ownership.js';
+import { pkiFolder } from '../../../dir/layout.ts';
+import { foreignOwner } from '../../../dir/ownership.ts';
 import {
   clearUpkeepResults,
   isUpkeepDue,
@@ -13,20 +13,20 @@ import {
   readUpkeepResults,
   type UpkeepResult,
   type UpkeepResults,
-} from '../../../dir/upkeep-record.js';
-import { accessJob, jobVariable } from '../../../members/runtime/host-upkeep.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../../members/workspace.js';
-import { notRunFinding, runTimerNow } from '../../../operations/timer/last-run.js';
-import { checkUnattendedLogin } from '../../../operations/timer/login.js';
-import { ownCommand } from '../../../operations/timer/own-command.js';
-import { findTimerProblem } from '../../../operations/timer/renewal.js';
+} from '../../../dir/upkeep-record.ts';
+import { accessJob, jobVariable } from '../../../members/runtime/host-upkeep.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../../members/workspace.ts';
+import { notRunFinding, runTimerNow } from '../../../operations/timer/last-run.ts';
+import { checkUnattendedLogin } from '../../../operations/timer/login.ts';
+import { ownCommand } from '../../../operations/timer/own-command.ts';
+import { findTimerProblem } from '../../../operations/timer/renewal.ts';
 import {
   checkRootJobDir,
   checkRootJobInput,
   findUserWritablePath,
   jobRunsAsRoot,
-} from '../../../operations/timer/root-job.js';
+} from '../../../operations/timer/root-job.ts';
 import {
   cronLine,
   hasSystemd,
@@ -35,22 +35,22 @@ import {
   nextTimerRun,
   removeTimer,
   timerUnitName,
-} from '../../../operations/timer/timer.js';
-import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.js';
-import { formatIsoSeconds, runUpkeep, type UpkeepListener } from '../../../operations/upkeep/upkeep.js';
-import type { Plan } from '../../../plan/plan.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.js';
-import { command, withoutCaller } from '../../../util/errors/hints.js';
-import { storeErrorHint } from '../../../util/errors/store-hints.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { leaveStep } from '../../../util/errors/work.js';
-import { type Options, resolveOptionalPath } from '../catalogue/options.js';
-import type { Context } from '../command.js';
-import { readSecretFromFd } from '../given-secrets.js';
-import { reportError } from '../report.js';
-import { findHostInstallation } from './on-host.js';
-import { readPlanOrStandalone } from './plan-file.js';
-import { runUpkeepGuarded } from './upkeep-guard.js';
+} from '../../../operations/timer/timer.ts';
+import type { HostInstallation } from '../../../operations/upkeep/on-host/installation.ts';
+import { formatIsoSeconds, runUpkeep, type UpkeepListener } from '../../../operations/upkeep/upkeep.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { command, withoutCaller } from '../../../util/errors/hints.ts';
+import { storeErrorHint } from '../../../util/errors/store-hints.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { leaveStep } from '../../../util/errors/work.ts';
+import { type Options, resolveOptionalPath } from '../catalogue/options.ts';
+import type { Context } from '../command.ts';
+import { readSecretFromFd } from '../given-secrets.ts';
+import { reportError } from '../report.ts';
+import { findHostInstallation } from './on-host.ts';
+import { readPlanOrStandalone } from './plan-file.ts';
+import { runUpkeepGuarded } from './upkeep-guard.ts';
 
 /** Runs `quorate upkeep`. Exits with 1 if a task failed. */
 export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
@@ -73,9 +73,9 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
 
 async function endAccess(context: Context, installation: HostInstallation | undefined): Promise<ExitCode> {
   if (installation === undefined)
-    await (await import('../../../operations/upkeep/local-end-dates.js')).endGrantsLocally(context);
+    await (await import('../../../operations/upkeep/local-end-dates.ts')).endGrantsLocally(context);
   else {
-    const { runAccessJob } = await import('../../../operations/upkeep/on-host/access.js');
+    const { runAccessJob } = await import('../../../operations/upkeep/on-host/access.ts');
     await runAccessJob(installation, { ...context, did: (text) => context.terminal.result(text) });
   }
   return exitCodes.done;
@@ -120,7 +120,7 @@ async function upkeepOnHost(
       "on a member's host, upkeep takes no options: quorate deploy configures it from upkeep.onHosts",
       'quorate status shows its results',
     );
-  const { runHostUpkeep } = await import('../../../operations/upkeep/on-host/upkeep.js');
+  const { runHostUpkeep } = await import('../../../operations/upkeep/on-host/upkeep.ts');
   const job = {
     ...context,
     installation,
@@ -244,7 +244,7 @@ async function requirePrivateFile(path: string, content: string): Promise<void> 
 /** Fails unless the file is private, and holds the age key of an administrator in the plan. */
 async function checkIdentityFile(path: string, { admins = [] }: Plan): Promise<void> {
   await requirePrivateFile(path, 'name the file that age-keygen has written');
-  const { readIdentity, recipientsOf } = await import('../../../members/packaging/age.js');
+  const { readIdentity, recipientsOf } = await import('../../../members/packaging/age.ts');
   const recipients = await recipientsOf(await readIdentity(path));
   if (admins.some(({ key }) => recipients.includes(key))) return;
   throw new WizardError('files-refused', `${path} is not the key of an administrator in the plan`, {

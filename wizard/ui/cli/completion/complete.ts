@@ -1,10 +1,10 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { shells } from '#templates';
-import { kitsFolder, membersFolder } from '../../../dir/layout.js';
-import { keyTypes } from '../../../plan/values.js';
-import { commandGroups, commands } from '../catalogue/catalogue.js';
-import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../command.js';
+import { kitsFolder, membersFolder } from '../../../dir/layout.ts';
+import { keyTypes } from '../../../plan/values.ts';
+import { commandGroups, commands } from '../catalogue/catalogue.ts';
+import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../command.ts';
 
 /** A completion for the current word. The shell completes files and folders itself. */
 export interface CompletionCandidate {
@@ -179,7 +179,7 @@ export async function renderCompletions(
   const given = at === -1 ? undefined : words.slice(at + 1, -1).find((word) => word !== '=');
   const dir = given || environment.QUORATE_DIR || defaultDir;
   const completion = await completeCommandLine(words, async (source) =>
-    source === 'roles' ? (await import('./roles.js')).rolesIn(dir) : namesIn(dir, source),
+    source === 'roles' ? (await import('./roles.ts')).rolesIn(dir) : namesIn(dir, source),
   );
   if (typeof completion === 'string') return `\t${completion}\n`;
   return completion.map(({ value, description }) => `${value}\t${description}\n`).join('');

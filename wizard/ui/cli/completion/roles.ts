@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
-import { appliedPlanFile, planFile } from '../../../dir/layout.js';
+import { appliedPlanFile, planFile } from '../../../dir/layout.ts';
 
 /** Lists the roles of the applied plan, without validating it. */
 export function rolesIn(dir: string): readonly string[] {

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { DistinctQuestion } from 'inquirer';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { whilePrompting } from '../prompting.js';
-import { questionColumns, wrapQuestion } from '../wrap.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { whilePrompting } from '../prompting.ts';
+import { questionColumns, wrapQuestion } from '../wrap.ts';
 import {
   type Answer,
   backAnswer,
@@ -12,10 +12,10 @@ import {
   hasNumericLabels,
   type Prompter,
   type Question,
-} from './question.js';
-import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.js';
-import { countRows } from './screen-rows.js';
-import { askInTwoMenus } from './two-menus.js';
+} from './question.ts';
+import { askWithPlainPrompt, EndOfInputError, findingText, usesPlainPrompts } from './screen-reader.ts';
+import { countRows } from './screen-rows.ts';
+import { askInTwoMenus } from './two-menus.ts';
 
 // The only file that uses inquirer, which is loaded at the first prompt. Prompts go to stderr: stdout is for results.
 

@@ -1,9 +1,9 @@
 // Asks a few questions, and builds a command line from the answers.
 
-import { renderCommand } from '../../../util/errors/hints.js';
-import type { Terminal } from '../terminal.js';
-import type { Form } from './form.js';
-import { type Answer, type Answers, backAnswer, type Question, withDefaultAnswer } from './question.js';
+import { renderCommand } from '../../../util/errors/hints.ts';
+import type { Terminal } from '../terminal.ts';
+import type { Form } from './form.ts';
+import { type Answer, type Answers, backAnswer, type Question, withDefaultAnswer } from './question.ts';
 
 /** The words of a command, after `quorate`. */
 export type Words = readonly string[];

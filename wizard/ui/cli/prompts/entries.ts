@@ -1,6 +1,6 @@
 // Menus whose entries do something, such as running a task or opening another menu.
 
-import { type Answer, backAnswer, type Choice, type Prompter, type Question, withDefaultAnswer } from './question.js';
+import { type Answer, backAnswer, type Choice, type Prompter, type Question, withDefaultAnswer } from './question.ts';
 
 export interface Entry extends Pick<Choice, 'label' | 'description' | 'detail'> {
   /** Resolves to `backAnswer` if the user went back before anything happened. */

@@ -1,12 +1,12 @@
 // A series of questions whose screen shows only the answers that still hold.
 
-import { escapeInvisible, pluralize } from '../../../util/format.js';
-import { eraseLiveLines, lingerLiveLines, showLiveLines } from '../live-lines.js';
-import type { Terminal } from '../terminal.js';
-import { wrapQuestion } from '../wrap.js';
-import { askBelow, prompter, promptRows } from './ask.js';
-import { type Answer, backAnswer, describeAnswer, type Prompter, type Question } from './question.js';
-import { countRows } from './screen-rows.js';
+import { escapeInvisible, pluralize } from '../../../util/format.ts';
+import { eraseLiveLines, lingerLiveLines, showLiveLines } from '../live-lines.ts';
+import type { Terminal } from '../terminal.ts';
+import { wrapQuestion } from '../wrap.ts';
+import { askBelow, prompter, promptRows } from './ask.ts';
+import { type Answer, backAnswer, describeAnswer, type Prompter, type Question } from './question.ts';
+import { countRows } from './screen-rows.ts';
 
 interface Answered {
   readonly id: string;

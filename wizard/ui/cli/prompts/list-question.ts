@@ -1,8 +1,8 @@
 // Questions whose answer is a list, such as several names.
 
-import type { Finding } from '../../../util/errors/finding.js';
-import { escapeInvisible } from '../../../util/format.js';
-import { type Answers, createTextQuestion, type TextQuestion, textAnswer } from './question.js';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { escapeInvisible } from '../../../util/format.ts';
+import { type Answers, createTextQuestion, type TextQuestion, textAnswer } from './question.ts';
 
 const maxListLength = 16_384;
 

@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import type { SuppliedCa } from '../../../certificates/ca.js';
-import { findEtcdTool } from '../../../members/engine/etcd-tools.js';
-import type { InstallerRelease, ReleaseOptions } from '../../../members/packaging/release.js';
-import type { PortProbe } from '../../../members/runtime/ports.js';
-import type { ServerFacts } from '../../../members/runtime/ssh/survey.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { WizardError } from '../../../util/errors/errors.js';
+import type { SuppliedCa } from '../../../certificates/ca.ts';
+import { findEtcdTool } from '../../../members/engine/etcd-tools.ts';
+import type { InstallerRelease, ReleaseOptions } from '../../../members/packaging/release.ts';
+import type { PortProbe } from '../../../members/runtime/ports.ts';
+import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { WizardError } from '../../../util/errors/errors.ts';
 
 /** The facts about this machine that the wizard's questions and defaults depend on. */
 export interface MachineFacts {

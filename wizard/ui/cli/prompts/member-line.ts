@@ -1,6 +1,6 @@
-import { urlHost } from '../../../plan/address.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import { quoteValue } from '../../../util/format.js';
+import { urlHost } from '../../../plan/address.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { quoteValue } from '../../../util/format.ts';
 
 /** A member as it is typed: name, address, ports. */
 export interface MemberLine {

@@ -1,22 +1,22 @@
 // What the set-up, the menu and `quorate invite` ask about new users, who all get the same access.
 
-import { type ApplicationName, applicationNames, applications } from '../../../plan/applications.js';
-import { parsePlan } from '../../../plan/parse.js';
-import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.js';
-import { rolePresets } from '../../../plan/presets.js';
-import { roleNameRule, userNameRule } from '../../../plan/rules.js';
-import { describeAmbiguousDuration, expiryRule, noEndDate, parseDuration, parseExpiry } from '../../../plan/until.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { quoteValue } from '../../../util/format.js';
-import { checkList, createListQuestion, listAnswer, splitList } from './list-question.js';
+import { type ApplicationName, applicationNames, applications } from '../../../plan/applications.ts';
+import { parsePlan } from '../../../plan/parse.ts';
+import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.ts';
+import { rolePresets } from '../../../plan/presets.ts';
+import { roleNameRule, userNameRule } from '../../../plan/rules.ts';
+import { describeAmbiguousDuration, expiryRule, noEndDate, parseDuration, parseExpiry } from '../../../plan/until.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { checkList, createListQuestion, listAnswer, splitList } from './list-question.ts';
 import {
   answeredPermissions,
   type PermissionSeries,
   type PrefixPermission,
   permissionChoices,
   permissionQuestions,
-} from './permission-questions.js';
+} from './permission-questions.ts';
 import {
   type Answers,
   assumed,
@@ -26,8 +26,8 @@ import {
   type Question,
   type TextQuestion,
   textAnswer,
-} from './question.js';
-import { grantsOf } from './role-questions.js';
+} from './question.ts';
+import { grantsOf } from './role-questions.ts';
 
 /** The users that one series of these questions describes. */
 export interface NewUsers {

@@ -1,7 +1,7 @@
 // What the wizard offers once it has a plan.
 
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import type { Plan } from '../../../plan/plan.js';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import type { Plan } from '../../../plan/plan.ts';
 
 /** Whether the wizard starts the members itself; otherwise it offers to deploy them. */
 export const runsLocally = (plan: Plan): boolean => runtimeFor(plan).driver.control === 'processes';

@@ -1,13 +1,13 @@
 // Asks for the permissions of a new role, one kind of access at a time.
 
-import type { PlanPermission } from '../../../plan/permissions.js';
-import type { Access } from '../../../plan/plan.js';
-import { accessTypes } from '../../../plan/values.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { quoteValue } from '../../../util/format.js';
-import { checkList, createListQuestion, listAnswer, splitList } from './list-question.js';
-import { type Answers, type ChoiceRow, createChoiceQuestion, type Question, type TextQuestion } from './question.js';
-import { wildcardFinding } from './role-questions.js';
+import type { PlanPermission } from '../../../plan/permissions.ts';
+import type { Access } from '../../../plan/plan.ts';
+import { accessTypes } from '../../../plan/values.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { checkList, createListQuestion, listAnswer, splitList } from './list-question.ts';
+import { type Answers, type ChoiceRow, createChoiceQuestion, type Question, type TextQuestion } from './question.ts';
+import { wildcardFinding } from './role-questions.ts';
 
 const readsEverything = 'read-all';
 

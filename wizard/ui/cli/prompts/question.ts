@@ -1,6 +1,6 @@
-import type { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { escapeInvisible, quoteValue } from '../../../util/format.js';
+import type { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { escapeInvisible, quoteValue } from '../../../util/format.ts';
 
 // Questions are plain data that ask.ts displays, so tests and answers files need no terminal.
 

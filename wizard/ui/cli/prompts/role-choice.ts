@@ -1,7 +1,7 @@
-import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { quoteIfNeeded } from '../../../util/format.js';
-import { prompter } from './ask.js';
-import { prefixQuestion, roleQuestion } from './role-questions.js';
+import { type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { quoteIfNeeded } from '../../../util/format.ts';
+import { prompter } from './ask.ts';
+import { prefixQuestion, roleQuestion } from './role-questions.ts';
 
 export interface NewRoleChoice {
   readonly access: 'read' | 'readwrite';

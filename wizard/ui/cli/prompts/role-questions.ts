@@ -1,7 +1,7 @@
-import { formatPlanPermissions } from '../../../access/format-access.js';
-import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { type ChoiceQuestion, createChoiceQuestion, createTextQuestion } from './question.js';
+import { formatPlanPermissions } from '../../../access/format-access.ts';
+import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { type ChoiceQuestion, createChoiceQuestion, createTextQuestion } from './question.ts';
 
 export const grantsOf = ({ permissions }: Role): string => formatPlanPermissions(permissions);
 

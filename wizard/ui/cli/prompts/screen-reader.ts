@@ -1,9 +1,9 @@
 import { createInterface } from 'node:readline';
-import type { Finding } from '../../../util/errors/finding.js';
-import { quoteValue } from '../../../util/format.js';
-import { plainModeVariable } from '../terminal.js';
-import { wrapQuestion } from '../wrap.js';
-import { type Answer, backAnswer, type ChoiceQuestion, hasNumericLabels, type Question } from './question.js';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { plainModeVariable } from '../terminal.ts';
+import { wrapQuestion } from '../wrap.ts';
+import { type Answer, backAnswer, type ChoiceQuestion, hasNumericLabels, type Question } from './question.ts';
 
 // Questions line by line, for screen readers: nothing on the screen is redrawn.
 

@@ -1,4 +1,4 @@
-import { type Answer, backAnswer, type Choice, type ChoiceQuestion, type Prompter } from './question.js';
+import { type Answer, backAnswer, type Choice, type ChoiceQuestion, type Prompter } from './question.ts';
 
 const somethingElse = '\0other';
 

@@ -1,12 +1,12 @@
 // Turns the answers about new users into `user add` and `invite` commands.
 
-import { type Plan, rootUserAndRole } from '../../../plan/plan.js';
-import { noEndDate } from '../../../plan/until.js';
-import type { Dialogue } from './dialogue.js';
-import { listAnswer } from './list-question.js';
-import { answeredUsers, checkNewNames, type NewUsers, namesQuestion, newAccessQuestions } from './new-users.js';
-import { permissionWords } from './permission-questions.js';
-import { type Answers, type ChoiceRow, createTextQuestion, textAnswer, withDefaultAnswer } from './question.js';
+import { type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { noEndDate } from '../../../plan/until.ts';
+import type { Dialogue } from './dialogue.ts';
+import { listAnswer } from './list-question.ts';
+import { answeredUsers, checkNewNames, type NewUsers, namesQuestion, newAccessQuestions } from './new-users.ts';
+import { permissionWords } from './permission-questions.ts';
+import { type Answers, type ChoiceRow, createTextQuestion, textAnswer, withDefaultAnswer } from './question.ts';
 
 /** The prefix of the questions' ids. */
 const id = 'user';

@@ -2,11 +2,11 @@
 // do damage, or if --help can't give the answer. Suggest a destructive command only if the typed one was destructive.
 
 import { join } from 'node:path';
-import { membersFolder } from '../../../dir/layout.js';
-import { manualPath } from '../../../version.js';
-import { passwordVariable } from '../given-secrets.js';
-import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.js';
-import { type Advice, editPlanStep, step, withFlag } from './situation.js';
+import { membersFolder } from '../../../dir/layout.ts';
+import { manualPath } from '../../../version.ts';
+import { passwordVariable } from '../given-secrets.ts';
+import { addMember, destroy, movePorts, resize, start, stop, upgrade } from './member-advice.ts';
+import { type Advice, editPlanStep, step, withFlag } from './situation.ts';
 
 const run =
   (text: string, words: string): Advice =>

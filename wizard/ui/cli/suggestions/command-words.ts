@@ -1,8 +1,8 @@
 // Recognises arguments that read as a part of the command, such as "list" in `invite list`.
 
-import { subcommandAliases } from '../catalogue/aliases.js';
-import { commands } from '../catalogue/catalogue.js';
-import type { ParsedCommand } from '../command.js';
+import { subcommandAliases } from '../catalogue/aliases.ts';
+import { commands } from '../catalogue/catalogue.ts';
+import type { ParsedCommand } from '../command.ts';
 
 /** The nouns that commands act on. */
 const things = /^(?:user|role|member|node|cert|certificate|device|snapshot|backup|kv|key|prefix|host|cluster)(?:e?s)?$/;

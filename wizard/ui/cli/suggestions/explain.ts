@@ -1,11 +1,11 @@
 // Looks up the advice for a command line that can't run.
 
-import type { NextStep } from '../../../util/errors/hints.js';
-import { findSpelling } from '../catalogue/aliases.js';
-import { connectionOptions } from '../command.js';
-import { adviceTable } from './advice.js';
-import { hasOption, optionValue, wordsOf } from './line.js';
-import { readCluster } from './situation.js';
+import type { NextStep } from '../../../util/errors/hints.ts';
+import { findSpelling } from '../catalogue/aliases.ts';
+import { connectionOptions } from '../command.ts';
+import { adviceTable } from './advice.ts';
+import { hasOption, optionValue, wordsOf } from './line.ts';
+import { readCluster } from './situation.ts';
 
 /** A command line, with the DIR and the kind of session in which it was typed. */
 export interface Attempt {

@@ -1,13 +1,13 @@
 // Finds the commands, options and plan fields that an unknown word may mean.
 
-import { entrySchema, findField, formatFieldPath } from '../../../plan/field-paths.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { NextStep } from '../../../util/errors/hints.js';
-import { findClosestMatch } from '../../../util/nearest.js';
-import { fieldsByOption, groupOf, type Spelling, spellings } from '../catalogue/aliases.js';
-import { commands } from '../catalogue/catalogue.js';
-import type { CliCommand } from '../command.js';
-import { step } from './situation.js';
+import { entrySchema, findField, formatFieldPath } from '../../../plan/field-paths.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { NextStep } from '../../../util/errors/hints.ts';
+import { findClosestMatch } from '../../../util/nearest.ts';
+import { fieldsByOption, groupOf, type Spelling, spellings } from '../catalogue/aliases.ts';
+import { commands } from '../catalogue/catalogue.ts';
+import type { CliCommand } from '../command.ts';
+import { step } from './situation.ts';
 
 const destructiveWords =
   /^(?:remove|delete|rm|revoke|replace|restore|recover|reject|rotate-ca|del|down|compact(?:ion)?|drop|data|prune|force|uninstall|withdraw|backup|new-cluster|finish)\b/;

@@ -1,9 +1,9 @@
 // Approximate readings of a command line that commander rejects.
 
-import { findSpelling } from '../catalogue/aliases.js';
-import { commands } from '../catalogue/catalogue.js';
-import { type CliCommand, globalOptions } from '../command.js';
-import { flagOf, isOption } from '../syntax.js';
+import { findSpelling } from '../catalogue/aliases.ts';
+import { commands } from '../catalogue/catalogue.ts';
+import { type CliCommand, globalOptions } from '../command.ts';
+import { flagOf, isOption } from '../syntax.ts';
 
 const optionsOf = (command: CliCommand): string[] =>
   Object.keys((command.kind === 'passed' ? {} : command.options) ?? {});

@@ -2,13 +2,13 @@
 
 import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates/shell';
-import { manifestFolder, planFile } from '../../../dir/layout.js';
-import { commonLayout } from '../../../members/runtime/host-layout.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { urlHost } from '../../../plan/address.js';
-import { nextMemberName, type Plan } from '../../../plan/plan.js';
-import type { NextStep } from '../../../util/errors/hints.js';
-import { type Advice, editPlanStep, type Situation, step } from './situation.js';
+import { manifestFolder, planFile } from '../../../dir/layout.ts';
+import { commonLayout } from '../../../members/runtime/host-layout.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { urlHost } from '../../../plan/address.ts';
+import { nextMemberName, type Plan } from '../../../plan/plan.ts';
+import type { NextStep } from '../../../util/errors/hints.ts';
+import { type Advice, editPlanStep, type Situation, step } from './situation.ts';
 
 /**
  * Wraps advice so that it is given only if Quorate writes the members' files. Without a plan, or for members that

@@ -1,10 +1,10 @@
 // Finds all mistakes of a command line that can't run, and corrects those that have only one reading.
 
 import type { Command as Parser } from 'commander';
-import type { NextStep } from '../../../util/errors/hints.js';
-import { findSpelling, groupOf, type Spelling } from '../catalogue/aliases.js';
-import { commands } from '../catalogue/catalogue.js';
-import type { ParsedCommand } from '../command.js';
+import type { NextStep } from '../../../util/errors/hints.ts';
+import { findSpelling, groupOf, type Spelling } from '../catalogue/aliases.ts';
+import { commands } from '../catalogue/catalogue.ts';
+import type { ParsedCommand } from '../command.ts';
 import {
   addEtcdFlags,
   addGlobalOptions,
@@ -14,11 +14,11 @@ import {
   isOption,
   LenientParser,
   leadingWords,
-} from '../syntax.js';
-import { adviceTable } from './advice.js';
-import { type Attempt, advise } from './explain.js';
-import { guessCommands, guessField, isTypoOf, listCommands } from './guesses.js';
-import { findStrayValue, hasOption, isValueAt, wordPositions, wordsOf } from './line.js';
+} from '../syntax.ts';
+import { adviceTable } from './advice.ts';
+import { type Attempt, advise } from './explain.ts';
+import { guessCommands, guessField, isTypoOf, listCommands } from './guesses.ts';
+import { findStrayValue, hasOption, isValueAt, wordPositions, wordsOf } from './line.ts';
 
 export interface Mistake {
   readonly what: string;

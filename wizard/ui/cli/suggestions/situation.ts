@@ -2,11 +2,11 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
-import { planFile } from '../../../dir/layout.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { parsePlanText } from '../../../plan/parse.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { NextStep } from '../../../util/errors/hints.js';
+import { planFile } from '../../../dir/layout.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { parsePlanText } from '../../../plan/parse.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { NextStep } from '../../../util/errors/hints.ts';
 
 /**
  * The cluster in DIR. The mode `deployed` means that Quorate installed the members over SSH; `systemd` and `static-pod`

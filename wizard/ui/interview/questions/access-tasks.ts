@@ -1,14 +1,14 @@
-import { type Plan, rootUserAndRole, type User } from '../../../plan/plan.js';
-import { rolePresets } from '../../../plan/presets.js';
-import { userNameRule } from '../../../plan/rules.js';
-import { formatEndDate, grantExpiry } from '../../../plan/until.js';
-import { checkNewRoleName, endDateQuestion } from '../../cli/prompts/new-users.js';
+import { type Plan, rootUserAndRole, type User } from '../../../plan/plan.ts';
+import { rolePresets } from '../../../plan/presets.ts';
+import { userNameRule } from '../../../plan/rules.ts';
+import { formatEndDate, grantExpiry } from '../../../plan/until.ts';
+import { checkNewRoleName, endDateQuestion } from '../../cli/prompts/new-users.ts';
 import {
   answeredPermissions,
   permissionChoices,
   permissionQuestions,
   permissionWords,
-} from '../../cli/prompts/permission-questions.js';
+} from '../../cli/prompts/permission-questions.ts';
 import {
   type Answers,
   type ChoiceRow,
@@ -17,10 +17,10 @@ import {
   type Question,
   textAnswer,
   withDefaultAnswer,
-} from '../../cli/prompts/question.js';
-import { grantsOf, roleQuestion } from '../../cli/prompts/role-questions.js';
-import { additionDialogue, invitationDialogue } from '../../cli/prompts/user-dialogues.js';
-import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.js';
+} from '../../cli/prompts/question.ts';
+import { grantsOf, roleQuestion } from '../../cli/prompts/role-questions.ts';
+import { additionDialogue, invitationDialogue } from '../../cli/prompts/user-dialogues.ts';
+import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer } from './task.ts';
 
 // The wizard's tasks for users and roles.
 

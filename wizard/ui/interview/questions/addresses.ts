@@ -1,13 +1,13 @@
 // Derives the addresses and ports of the members and the portal from the answers for `--listen` and `--port`.
 
-import { isLoopback } from '../../../plan/address.js';
-import type { Member } from '../../../plan/plan.js';
-import { defaultPortal } from '../../../plan/values.js';
-import { validateNumberFlag } from '../../../util/errors/usage.js';
-import { quoteIfNeeded } from '../../../util/format.js';
-import { addressFor, defaultListenAddress, type LocalAddress, portalAt } from '../../cli/listen-option.js';
-import { type Answers, assumed, createTextQuestion, type Question, textAnswer } from '../../cli/prompts/question.js';
-import { hasAnswer } from './answer-edits.js';
+import { isLoopback } from '../../../plan/address.ts';
+import type { Member } from '../../../plan/plan.ts';
+import { defaultPortal } from '../../../plan/values.ts';
+import { validateNumberFlag } from '../../../util/errors/usage.ts';
+import { quoteIfNeeded } from '../../../util/format.ts';
+import { addressFor, defaultListenAddress, type LocalAddress, portalAt } from '../../cli/listen-option.ts';
+import { type Answers, assumed, createTextQuestion, type Question, textAnswer } from '../../cli/prompts/question.ts';
+import { hasAnswer } from './answer-edits.ts';
 
 export const localAddress = (answers: Answers): LocalAddress =>
   addressFor(textAnswer(answers, 'listen', defaultListenAddress));

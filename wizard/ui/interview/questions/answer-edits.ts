@@ -2,11 +2,11 @@
 
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.js';
-import { applyTypedEdits, resolveSshFile, sanEdit } from '../../../plan/typed-edits.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { quoteValue } from '../../../util/format.js';
-import { type Answers, textAnswer } from '../../cli/prompts/question.js';
+import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.ts';
+import { applyTypedEdits, resolveSshFile, sanEdit } from '../../../plan/typed-edits.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { type Answers, textAnswer } from '../../cli/prompts/question.ts';
 
 export const expandHome = (path: string): string => path.replace(/^~(?=\/)/, homedir());
 

@@ -1,21 +1,21 @@
-import { newEtcdImage } from '../../../members/engine/etcd-versions.js';
-import type { ReleaseOptions } from '../../../members/packaging/release.js';
-import type { ServerFacts } from '../../../members/runtime/ssh/survey.js';
-import { editedValue } from '../../../plan/field-edits.js';
-import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.js';
-import { type ParsedPlan, parsePlan } from '../../../plan/parse.js';
-import { defaultPlan, type NewMember, type Plan } from '../../../plan/plan.js';
-import { addressFields } from '../../../plan/server-addresses.js';
-import { parseServerList, type ServerList } from '../../../plan/server-list.js';
-import { defaultPki, planVersion } from '../../../plan/values.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { parseMemberLine } from '../../cli/prompts/member-line.js';
-import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.js';
-import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.js';
-import { accessOf } from './user-groups.js';
+import { newEtcdImage } from '../../../members/engine/etcd-versions.ts';
+import type { ReleaseOptions } from '../../../members/packaging/release.ts';
+import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
+import { editedValue } from '../../../plan/field-edits.ts';
+import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.ts';
+import { type ParsedPlan, parsePlan } from '../../../plan/parse.ts';
+import { defaultPlan, type NewMember, type Plan } from '../../../plan/plan.ts';
+import { addressFields } from '../../../plan/server-addresses.ts';
+import { parseServerList, type ServerList } from '../../../plan/server-list.ts';
+import { defaultPki, planVersion } from '../../../plan/values.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { parseMemberLine } from '../../cli/prompts/member-line.ts';
+import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.ts';
+import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.ts';
+import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.ts';
+import { accessOf } from './user-groups.ts';
 
 // Converts answers to a plan, using the plan's own parser.
 

@@ -1,9 +1,9 @@
 // The questions about the CA. They are asked only if the user chooses to change the default.
 
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { command } from '../../../util/errors/hints.js';
-import type { CheckedCa, SetupChecks } from '../../cli/prompts/machine-facts.js';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { command } from '../../../util/errors/hints.ts';
+import type { CheckedCa, SetupChecks } from '../../cli/prompts/machine-facts.ts';
 import {
   type Answers,
   assumed,
@@ -11,11 +11,11 @@ import {
   createTextQuestion,
   type Question,
   textAnswer,
-} from '../../cli/prompts/question.js';
-import { expandHome } from './answer-edits.js';
-import { planFromAnswers } from './answers.js';
-import { serverFacts } from './server-questions.js';
-import { checkPathExists } from './task.js';
+} from '../../cli/prompts/question.ts';
+import { expandHome } from './answer-edits.ts';
+import { planFromAnswers } from './answers.ts';
+import { serverFacts } from './server-questions.ts';
+import { checkPathExists } from './task.ts';
 
 const caQuestion = (): Question =>
   createChoiceQuestion('ca', 'Certificate authority (CA)', [

@@ -1,28 +1,28 @@
-import { knownApplications } from '../../../plan/applications.js';
-import { defaultKubernetes } from '../../../plan/kubernetes-schema.js';
-import { defaultPlan } from '../../../plan/plan.js';
-import { limitsValidity } from '../../../plan/typed-edits.js';
-import { quoteValue } from '../../../util/format.js';
-import { imageName, version } from '../../../version.js';
-import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.js';
+import { knownApplications } from '../../../plan/applications.ts';
+import { defaultKubernetes } from '../../../plan/kubernetes-schema.ts';
+import { defaultPlan } from '../../../plan/plan.ts';
+import { limitsValidity } from '../../../plan/typed-edits.ts';
+import { quoteValue } from '../../../util/format.ts';
+import { imageName, version } from '../../../version.ts';
+import type { InterviewEnvironment, MachineFacts } from '../../cli/prompts/machine-facts.ts';
 import {
   type Answers,
   assumed,
   createChoiceQuestion,
   type Question,
   type TextQuestion,
-} from '../../cli/prompts/question.js';
-import { portQuestion } from './addresses.js';
-import { editsFromAnswers } from './answer-edits.js';
-import { planQuestion } from './answers.js';
-import { caQuestions } from './ca-questions.js';
-import { imageObstacle } from './check-questions.js';
-import { clusterEditQuestions, editQuestion } from './edit-questions.js';
-import { localQuestions } from './local-questions.js';
-import { otherSetups } from './other-setups.js';
-import { serverQuestions, validityQuestion } from './server-questions.js';
-import { engineLabels } from './summary.js';
-import { accessQuestions } from './user-questions.js';
+} from '../../cli/prompts/question.ts';
+import { portQuestion } from './addresses.ts';
+import { editsFromAnswers } from './answer-edits.ts';
+import { planQuestion } from './answers.ts';
+import { caQuestions } from './ca-questions.ts';
+import { imageObstacle } from './check-questions.ts';
+import { clusterEditQuestions, editQuestion } from './edit-questions.ts';
+import { localQuestions } from './local-questions.ts';
+import { otherSetups } from './other-setups.ts';
+import { serverQuestions, validityQuestion } from './server-questions.ts';
+import { engineLabels } from './summary.ts';
+import { accessQuestions } from './user-questions.ts';
 
 // The wizard's questions, in order. A generator is resumed only once the question that it yielded has an answer, so the
 // code after a `yield` can use that answer.

@@ -1,13 +1,13 @@
 // Checks the answers so far, and asks how to go on after a failure.
 
-import { describeImageObstacle } from '../../../members/packaging/node-versions.js';
-import type { ServerFacts } from '../../../members/runtime/ssh/survey.js';
-import type { WizardError } from '../../../util/errors/errors.js';
-import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Choice, type Question } from '../../cli/prompts/question.js';
-import { hasAnswer } from './answer-edits.js';
-import { chosenRunMode, memberIds, planFromAnswers, releaseFromAnswers, serversText, uncheckedId } from './answers.js';
-import { etcdOverSshQuestions, type Program, programs, releaseQuestion } from './engine-source.js';
+import { describeImageObstacle } from '../../../members/packaging/node-versions.ts';
+import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
+import type { WizardError } from '../../../util/errors/errors.ts';
+import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.ts';
+import { type Answers, assumed, type Choice, type Question } from '../../cli/prompts/question.ts';
+import { hasAnswer } from './answer-edits.ts';
+import { chosenRunMode, memberIds, planFromAnswers, releaseFromAnswers, serversText, uncheckedId } from './answers.ts';
+import { etcdOverSshQuestions, type Program, programs, releaseQuestion } from './engine-source.ts';
 
 export const reopening = (id: string, label: string): Choice => ({
   value: id,

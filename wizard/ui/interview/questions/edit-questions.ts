@@ -1,11 +1,11 @@
 // The questions whose answers edit plan fields. They are asked only if the user selects them under "Change something".
 
-import { firstMistake } from '../../../plan/typed-edits.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/prompts/question.js';
-import { type EditId, noEditAnswer } from './answer-edits.js';
-import { chosenRunMode, planFromAnswers } from './answers.js';
+import { firstMistake } from '../../../plan/typed-edits.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/prompts/question.ts';
+import { type EditId, noEditAnswer } from './answer-edits.ts';
+import { chosenRunMode, planFromAnswers } from './answers.ts';
 
 const maxAnswerLength = 16_384;
 

@@ -1,8 +1,8 @@
 // The questions about where servers get etcd and Node.js. `releaseFromAnswers` converts their answers to options.
 
-import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.js';
-import { isVersion } from '../../../members/packaging/downloads.js';
-import { defaultNodeVersion, isKnownPatchedNode } from '../../../members/packaging/node-versions.js';
+import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.ts';
+import { isVersion } from '../../../members/packaging/downloads.ts';
+import { defaultNodeVersion, isKnownPatchedNode } from '../../../members/packaging/node-versions.ts';
 import {
   type Answers,
   assumed,
@@ -10,9 +10,9 @@ import {
   createChoiceQuestion,
   createTextQuestion,
   type Question,
-} from '../../cli/prompts/question.js';
-import { automaticRelease, planQuestion, releaseFromAnswers } from './answers.js';
-import { checkPathExists } from './task.js';
+} from '../../cli/prompts/question.ts';
+import { automaticRelease, planQuestion, releaseFromAnswers } from './answers.ts';
+import { checkPathExists } from './task.ts';
 
 export const programs = {
   etcd: { title: 'etcd', example: defaultEtcdVersion },

@@ -1,17 +1,17 @@
 // The questions for servers that get their files from installers: the engine's source, and backups on the hosts.
 
-import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.js';
-import { defaultNodeVersion } from '../../../members/packaging/node-versions.js';
-import type { InstallerRelease } from '../../../members/packaging/release.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { editedValue } from '../../../plan/field-edits.js';
-import type { Plan } from '../../../plan/plan.js';
-import type { WizardError } from '../../../util/errors/errors.js';
-import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
-import { type Answers, assumed, type Choice, type ChoiceRow, type Question } from '../../cli/prompts/question.js';
-import { editsFromAnswers } from './answer-edits.js';
-import { automaticRelease, chosenRunMode, planFromAnswers, planQuestion, releaseFromAnswers } from './answers.js';
-import { otherEtcdSource, reopening, retryChoice } from './check-questions.js';
+import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.ts';
+import { defaultNodeVersion } from '../../../members/packaging/node-versions.ts';
+import type { InstallerRelease } from '../../../members/packaging/release.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { editedValue } from '../../../plan/field-edits.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import type { WizardError } from '../../../util/errors/errors.ts';
+import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.ts';
+import { type Answers, assumed, type Choice, type ChoiceRow, type Question } from '../../cli/prompts/question.ts';
+import { editsFromAnswers } from './answer-edits.ts';
+import { automaticRelease, chosenRunMode, planFromAnswers, planQuestion, releaseFromAnswers } from './answers.ts';
+import { otherEtcdSource, reopening, retryChoice } from './check-questions.ts';
 import {
   chosenProcessor,
   etcdDownloadChoice,
@@ -24,7 +24,7 @@ import {
   nodeSourceQuestion,
   processorQuestion,
   releaseQuestion,
-} from './engine-source.js';
+} from './engine-source.ts';
 
 const noInstallers = 'none';
 

@@ -1,15 +1,15 @@
 // The menu's task that writes the installers, for clusters whose files the user copies.
 
 import { join } from 'node:path';
-import { membersFolder } from '../../../dir/layout.js';
-import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.js';
-import { defaultNodeVersion } from '../../../members/packaging/node-versions.js';
-import { checkOwnNode } from '../../../members/packaging/own-platform.js';
-import { ownArchitecture } from '../../../members/packaging/platform.js';
-import { writeInstallersWords } from '../../../members/runtime/installer-hints.js';
-import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../../plan/plan.js';
-import type { Answers, Question } from '../../cli/prompts/question.js';
-import { releaseFromAnswers } from './answers.js';
+import { membersFolder } from '../../../dir/layout.ts';
+import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.ts';
+import { defaultNodeVersion } from '../../../members/packaging/node-versions.ts';
+import { checkOwnNode } from '../../../members/packaging/own-platform.ts';
+import { ownArchitecture } from '../../../members/packaging/platform.ts';
+import { writeInstallersWords } from '../../../members/runtime/installer-hints.ts';
+import { type Plan, plannedEtcdPath, plannedEtcdVersion } from '../../../plan/plan.ts';
+import type { Answers, Question } from '../../cli/prompts/question.ts';
+import { releaseFromAnswers } from './answers.ts';
 import {
   chosenProcessor,
   etcdDownloadChoice,
@@ -21,9 +21,9 @@ import {
   nodeFileQuestions,
   nodeSourceQuestion,
   processorQuestion,
-} from './engine-source.js';
-import { installsQuorate } from './installer-questions.js';
-import type { MenuTask } from './task.js';
+} from './engine-source.ts';
+import { installsQuorate } from './installer-questions.ts';
+import type { MenuTask } from './task.ts';
 
 const installedChoice = etcdInstalledChoice(
   'in /usr/local/bin or /usr/bin; for another path, first set cluster.etcdPath in the plan',

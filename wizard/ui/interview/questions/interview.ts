@@ -1,4 +1,4 @@
-import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
+import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.ts';
 import {
   type Answer,
   type Answers,
@@ -6,8 +6,8 @@ import {
   type Prompter,
   type Question,
   withDefaultAnswer,
-} from '../../cli/prompts/question.js';
-import { nextQuestion } from './catalogue.js';
+} from '../../cli/prompts/question.ts';
+import { nextQuestion } from './catalogue.ts';
 
 /** The progress of the interview. */
 export interface InterviewState {

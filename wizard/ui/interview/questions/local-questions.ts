@@ -1,17 +1,17 @@
 // The questions for members that run as processes on this machine.
 
-import { findFreePort, findFreePorts, type PortProbe, probeMemberPorts } from '../../../members/runtime/ports.js';
-import { isLoopback } from '../../../plan/address.js';
-import { defaultPortal } from '../../../plan/values.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { checkListenAddress, defaultListenAddress } from '../../cli/listen-option.js';
-import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.js';
-import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.js';
-import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { chosenPorts, isReachable, localAddress } from './addresses.js';
-import { memberIds, planQuestion } from './answers.js';
-import { preflightQuestions } from './check-questions.js';
-import { clusterEditQuestions } from './edit-questions.js';
+import { findFreePort, findFreePorts, type PortProbe, probeMemberPorts } from '../../../members/runtime/ports.ts';
+import { isLoopback } from '../../../plan/address.ts';
+import { defaultPortal } from '../../../plan/values.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { checkListenAddress, defaultListenAddress } from '../../cli/listen-option.ts';
+import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.ts';
+import { parseMemberLine, printMemberLine } from '../../cli/prompts/member-line.ts';
+import { type Answers, assumed, type Question, type TextQuestion, textAnswer } from '../../cli/prompts/question.ts';
+import { chosenPorts, isReachable, localAddress } from './addresses.ts';
+import { memberIds, planQuestion } from './answers.ts';
+import { preflightQuestions } from './check-questions.ts';
+import { clusterEditQuestions } from './edit-questions.ts';
 
 const listenQuestion = (probe: PortProbe): TextQuestion => ({
   kind: 'text',

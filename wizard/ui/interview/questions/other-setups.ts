@@ -1,9 +1,9 @@
 // What the wizard offers besides a new cluster.
 
-import { withoutTlsHint } from '../../../operations/adopt/adopted-plan.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { type Answers, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { checkPathExists, type MenuTask, pathAnswer } from './task.js';
+import { withoutTlsHint } from '../../../operations/adopt/adopted-plan.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { type Answers, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.ts';
+import { checkPathExists, type MenuTask, pathAnswer } from './task.ts';
 
 const wordsOf = (text: string): string[] => text.split(/[\s,]+/).filter((word) => word !== '');
 

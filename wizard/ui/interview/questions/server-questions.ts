@@ -1,18 +1,18 @@
 // The questions for members on servers, one of which may be this machine.
 
-import type { ServerFacts } from '../../../members/runtime/ssh/survey.js';
-import { publicAddress } from '../../../plan/server-addresses.js';
-import { memberNames, parseServerList, serverListExample } from '../../../plan/server-list.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.js';
-import { printMemberLine } from '../../cli/prompts/member-line.js';
-import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
-import { chosenPorts } from './addresses.js';
-import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.js';
-import { failureQuestion, preflightQuestions } from './check-questions.js';
-import { clusterEditQuestions } from './edit-questions.js';
-import { installerQuestions } from './installer-questions.js';
+import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
+import { publicAddress } from '../../../plan/server-addresses.ts';
+import { memberNames, parseServerList, serverListExample } from '../../../plan/server-list.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machine-facts.ts';
+import { printMemberLine } from '../../cli/prompts/member-line.ts';
+import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.ts';
+import { chosenPorts } from './addresses.ts';
+import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.ts';
+import { failureQuestion, preflightQuestions } from './check-questions.ts';
+import { clusterEditQuestions } from './edit-questions.ts';
+import { installerQuestions } from './installer-questions.ts';
 
 /** Returns what the servers reported over SSH. Empty if there are no servers to log in to, or a login failed. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {

@@ -1,16 +1,16 @@
 // The menu's tasks that change a field of the plan.
 
-import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.js';
-import { parsePlan } from '../../../plan/parse.js';
-import type { Plan } from '../../../plan/plan.js';
-import { applyTypedEdits, firstMistake, sanEdit } from '../../../plan/typed-edits.js';
-import { WizardError } from '../../../util/errors/errors.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { usageError } from '../../../util/errors/usage.js';
-import { splitList } from '../../cli/prompts/list-question.js';
-import { createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { splitWords } from './answer-edits.js';
-import type { MenuTask } from './task.js';
+import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.ts';
+import { parsePlan } from '../../../plan/parse.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { applyTypedEdits, firstMistake, sanEdit } from '../../../plan/typed-edits.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { usageError } from '../../../util/errors/usage.ts';
+import { splitList } from '../../cli/prompts/list-question.ts';
+import { createTextQuestion, textAnswer } from '../../cli/prompts/question.ts';
+import { splitWords } from './answer-edits.ts';
+import type { MenuTask } from './task.ts';
 
 function checkEdits(plan: Plan, readEdits: () => readonly FieldEdit[]): Finding | undefined {
   try {

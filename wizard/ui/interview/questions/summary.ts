@@ -1,6 +1,6 @@
-import { formatUserAccess } from '../../../access/format-access.js';
-import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
+import { formatUserAccess } from '../../../access/format-access.ts';
+import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import {
   backupSettings,
   type EngineName,
@@ -10,10 +10,10 @@ import {
   type Plan,
   quorumSize,
   type RunMode,
-} from '../../../plan/plan.js';
-import { pluralize } from '../../../util/format.js';
-import type { Fact } from '../../cli/layout.js';
-import { printMemberLine } from '../../cli/prompts/member-line.js';
+} from '../../../plan/plan.ts';
+import { pluralize } from '../../../util/format.ts';
+import type { Fact } from '../../cli/layout.ts';
+import { printMemberLine } from '../../cli/prompts/member-line.ts';
 
 export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
 

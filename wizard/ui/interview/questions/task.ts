@@ -1,13 +1,13 @@
 import { existsSync } from 'node:fs';
-import { parsePlanText } from '../../../plan/parse.js';
-import type { Plan } from '../../../plan/plan.js';
-import { printPlan } from '../../../plan/print.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { quoteValue } from '../../../util/format.js';
-import type { Dialogue } from '../../cli/prompts/dialogue.js';
-import { type Answers, invisibleFinding, textAnswer } from '../../cli/prompts/question.js';
-import { expandHome } from './answer-edits.js';
-import { catchAsFinding } from './answers.js';
+import { parsePlanText } from '../../../plan/parse.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { printPlan } from '../../../plan/print.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { quoteValue } from '../../../util/format.ts';
+import type { Dialogue } from '../../cli/prompts/dialogue.ts';
+import { type Answers, invisibleFinding, textAnswer } from '../../cli/prompts/question.ts';
+import { expandHome } from './answer-edits.ts';
+import { catchAsFinding } from './answers.ts';
 
 // Building blocks for the wizard's menu tasks.
 

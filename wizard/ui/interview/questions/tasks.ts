@@ -1,15 +1,15 @@
-import type { RotationStage } from '../../../dir/rotation-stage.js';
-import { snapshotName } from '../../../members/client/snapshot-save.js';
-import { runtimeFor } from '../../../members/runtime/runtimes.js';
-import { withMember } from '../../../plan/edit-text.js';
-import { nextMemberName, type Plan } from '../../../plan/plan.js';
-import type { Finding } from '../../../util/errors/finding.js';
-import { parseMemberLine } from '../../cli/prompts/member-line.js';
-import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.js';
-import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.js';
-import { credentialTasks, roleTasks, userTasks } from './access-tasks.js';
-import { settingTasks } from './setting-tasks.js';
-import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.js';
+import type { RotationStage } from '../../../dir/rotation-stage.ts';
+import { snapshotName } from '../../../members/client/snapshot-save.ts';
+import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { withMember } from '../../../plan/edit-text.ts';
+import { nextMemberName, type Plan } from '../../../plan/plan.ts';
+import type { Finding } from '../../../util/errors/finding.ts';
+import { parseMemberLine } from '../../cli/prompts/member-line.ts';
+import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.ts';
+import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.ts';
+import { credentialTasks, roleTasks, userTasks } from './access-tasks.ts';
+import { settingTasks } from './setting-tasks.ts';
+import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.ts';
 
 // The menu's tasks for an existing cluster. Each runs a command that the user could also type.
 

@@ -1,14 +1,14 @@
 // Pure functions that decide which state and problems the menu shows, and which tasks it offers first.
 
 import { sep } from 'node:path';
-import type { RotationStage } from '../../../dir/rotation-stage.js';
-import { type DoctorFinding, explainFinding, groupFindings } from '../../../doctor/finding.js';
-import { type Health, ifReadable } from '../../../operations/health/health.js';
-import { isNotInstalled } from '../../../operations/health/members.js';
-import { isFilesOnly, type Plan } from '../../../plan/plan.js';
-import { pluralize } from '../../../util/format.js';
-import { commandTask, type MenuTask } from './task.js';
-import { applyTask, deployTask, recovery, renewal, rotation, scheduleTask, startTask } from './tasks.js';
+import type { RotationStage } from '../../../dir/rotation-stage.ts';
+import { type DoctorFinding, explainFinding, groupFindings } from '../../../doctor/finding.ts';
+import { type Health, ifReadable } from '../../../operations/health/health.ts';
+import { isNotInstalled } from '../../../operations/health/members.ts';
+import { isFilesOnly, type Plan } from '../../../plan/plan.ts';
+import { pluralize } from '../../../util/format.ts';
+import { commandTask, type MenuTask } from './task.ts';
+import { applyTask, deployTask, recovery, renewal, rotation, scheduleTask, startTask } from './tasks.ts';
 
 export const installTask = commandTask('install the cluster', 'deploys it; asks before it changes a server', [
   'deploy',

@@ -1,13 +1,13 @@
 // Converts the answers about users to the plan's `access` section. Users who were named together form a group.
 
 import { isDeepStrictEqual } from 'node:util';
-import { ownRoleName } from '../../../operations/users/own-role.js';
-import { applications } from '../../../plan/applications.js';
-import { type Plan, type Role, rootUserAndRole, type User } from '../../../plan/plan.js';
-import { rolePresets } from '../../../plan/presets.js';
-import { endDatesOf, resolveEndDate } from '../../../plan/until.js';
-import { answeredUsers, type NewUsers } from '../../cli/prompts/new-users.js';
-import { type Answers, textAnswer } from '../../cli/prompts/question.js';
+import { ownRoleName } from '../../../operations/users/own-role.ts';
+import { applications } from '../../../plan/applications.ts';
+import { type Plan, type Role, rootUserAndRole, type User } from '../../../plan/plan.ts';
+import { rolePresets } from '../../../plan/presets.ts';
+import { endDatesOf, resolveEndDate } from '../../../plan/until.ts';
+import { answeredUsers, type NewUsers } from '../../cli/prompts/new-users.ts';
+import { type Answers, textAnswer } from '../../cli/prompts/question.ts';
 
 export interface UserGroup extends NewUsers {
   /** The prefix of the ids of its questions. */

@@ -1,11 +1,11 @@
 // The questions about a new cluster's application, users and roles.
 
-import { validatePassword } from '../../../dir/passwords.js';
-import { applicationNames, applications } from '../../../plan/applications.js';
-import { answeredUsers, applicationChoices, namesQuestion, newAccessQuestions } from '../../cli/prompts/new-users.js';
-import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.js';
-import { planFromAnswers } from './answers.js';
-import { accessOf, deletedAnswer, exampleUser, groupIds, namesId } from './user-groups.js';
+import { validatePassword } from '../../../dir/passwords.ts';
+import { applicationNames, applications } from '../../../plan/applications.ts';
+import { answeredUsers, applicationChoices, namesQuestion, newAccessQuestions } from '../../cli/prompts/new-users.ts';
+import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.ts';
+import { planFromAnswers } from './answers.ts';
+import { accessOf, deletedAnswer, exampleUser, groupIds, namesId } from './user-groups.ts';
 
 const purposeQuestion = createChoiceQuestion('purpose', 'What will use it?', [
   [exampleUser, 'my own applications', 'the example user app reads and writes /app/, unless you add your own users'],

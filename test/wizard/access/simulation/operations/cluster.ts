@@ -1,6 +1,6 @@
-import type { ModelUser } from '../model.js';
-import type { World } from '../world.js';
-import { hourMs, type Operation, pickRole, pickUser, userOf } from './common.js';
+import type { ModelUser } from '../model.ts';
+import type { World } from '../world.ts';
+import { hourMs, type Operation, pickRole, pickUser, userOf } from './common.ts';
 
 function mayLoseRequested(user: ModelUser | undefined, among?: readonly string[]): void {
   for (const [role, { source }] of user?.grants ?? [])

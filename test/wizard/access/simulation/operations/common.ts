@@ -1,9 +1,9 @@
 import assert from 'node:assert';
-import { resolveUser } from '../../../../../wizard/access/desired/user.js';
-import type { DeclaredAccess } from '../../../../../wizard/access/users-and-roles.js';
-import type { ModelUser, Owner } from '../model.js';
-import type { Party } from '../parties.js';
-import type { World } from '../world.js';
+import { resolveUser } from '../../../../../wizard/access/desired/user.ts';
+import type { DeclaredAccess } from '../../../../../wizard/access/users-and-roles.ts';
+import type { ModelUser, Owner } from '../model.ts';
+import type { Party } from '../parties.ts';
+import type { World } from '../world.ts';
 
 export type Operation = (world: World) => boolean;
 

@@ -1,5 +1,5 @@
-import type { World } from '../world.js';
-import { editPlan, type Operation } from './common.js';
+import type { World } from '../world.ts';
+import { editPlan, type Operation } from './common.ts';
 
 export function addRole(world: World, role = 'b'): boolean {
   const { model, dir, store } = world;

@@ -1,10 +1,10 @@
 import assert from 'node:assert';
-import { afterFailedCheck } from '../../../../../wizard/access/desired/sign-in.js';
-import { rolesOfGroups } from '../../../../../wizard/access/records/people.js';
-import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.js';
-import type { Account } from '../model.js';
-import type { World } from '../world.js';
-import { isFree, names, type Operation, pickUser, settled, userOf } from './common.js';
+import { afterFailedCheck } from '../../../../../wizard/access/desired/sign-in.ts';
+import { rolesOfGroups } from '../../../../../wizard/access/records/people.ts';
+import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.ts';
+import type { Account } from '../model.ts';
+import type { World } from '../world.ts';
+import { isFree, names, type Operation, pickUser, settled, userOf } from './common.ts';
 
 const groupChoices = [['dev'], ['ops'], ['dev', 'ops'], []];
 const issuer = 'https://login.example.org';

@@ -1,11 +1,11 @@
 import assert from 'node:assert';
-import { roleRequestObstacle } from '../../../../../wizard/access/desired/role-request.js';
-import { isOfPortal, resolveUser } from '../../../../../wizard/access/desired/user.js';
-import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.js';
-import type { DeclaredAccess } from '../../../../../wizard/access/users-and-roles.js';
-import type { Party } from '../parties.js';
-import type { World } from '../world.js';
-import { editPlan, hourMs, isFree, names, type Operation, pickRole, pickUser, settled, userOf } from './common.js';
+import { roleRequestObstacle } from '../../../../../wizard/access/desired/role-request.ts';
+import { isOfPortal, resolveUser } from '../../../../../wizard/access/desired/user.ts';
+import { timeAfterRemoval } from '../../../../../wizard/access/records/revocations.ts';
+import type { DeclaredAccess } from '../../../../../wizard/access/users-and-roles.ts';
+import type { Party } from '../parties.ts';
+import type { World } from '../world.ts';
+import { editPlan, hourMs, isFree, names, type Operation, pickRole, pickUser, settled, userOf } from './common.ts';
 
 type PlanUser = DeclaredAccess['users'][number];
 

@@ -4,12 +4,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor } from '../../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { OpensslCa } from '../../../../support/openssl-ca.js';
-import { freePorts } from '../../../../support/ports.js';
-import { runHere } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
+import { etcdctlFor } from '../../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { OpensslCa } from '../../../../support/openssl-ca.ts';
+import { freePorts } from '../../../../support/ports.ts';
+import { runHere } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
 
 const { test } = requires('etcd', 'etcdctl', 'openssl');
 

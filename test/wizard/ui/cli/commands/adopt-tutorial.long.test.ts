@@ -3,15 +3,15 @@ import { once } from 'node:events';
 import { cp, readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import { etcdctlFor } from '../../../../support/etcdctl.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { OpensslCa } from '../../../../support/openssl-ca.js';
-import { freePorts } from '../../../../support/ports.js';
-import { execute } from '../../../../support/programs.js';
-import { main, runHere, runHint } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { inKit, shell } from '../../../../support/shell.js';
-import { answer, choose, openPane } from '../../../../support/tmux.js';
+import { etcdctlFor } from '../../../../support/etcdctl.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { OpensslCa } from '../../../../support/openssl-ca.ts';
+import { freePorts } from '../../../../support/ports.ts';
+import { execute } from '../../../../support/programs.ts';
+import { main, runHere, runHint } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { inKit, shell } from '../../../../support/shell.ts';
+import { answer, choose, openPane } from '../../../../support/tmux.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl', 'openssl', 'tmux', 'curl');
 

@@ -1,15 +1,15 @@
 import { chmod, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withUsers } from '../../../../../wizard/plan/edit-text.js';
-import { parsePlanText } from '../../../../../wizard/plan/parse.js';
-import { startEtcd } from '../../../../support/etcd.js';
-import { runDoctor } from '../../../../support/final-checks/doctor.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { handMadeEtcd } from '../../../../support/hand-made-etcd.js';
-import { appliedCluster, plannedCluster } from '../../../../support/local-cluster.js';
-import { execute } from '../../../../support/programs.js';
-import { runHere } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
+import { withUsers } from '../../../../../wizard/plan/edit-text.ts';
+import { parsePlanText } from '../../../../../wizard/plan/parse.ts';
+import { startEtcd } from '../../../../support/etcd.ts';
+import { runDoctor } from '../../../../support/final-checks/doctor.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { handMadeEtcd } from '../../../../support/hand-made-etcd.ts';
+import { appliedCluster, plannedCluster } from '../../../../support/local-cluster.ts';
+import { execute } from '../../../../support/programs.ts';
+import { runHere } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
 
 const withTools = requires('etcd', 'etcdctl', 'openssl');
 

@@ -1,14 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { detectHostAddress } from '../../../../../wizard/util/host-address.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { copyOut } from '../../../../support/kit-copies.js';
-import { freePort } from '../../../../support/ports.js';
-import { prepared } from '../../../../support/prepared-cluster.js';
-import { main } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { inKit, shell } from '../../../../support/shell.js';
-import { openPane, reply } from '../../../../support/tmux.js';
+import { detectHostAddress } from '../../../../../wizard/util/host-address.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { copyOut } from '../../../../support/kit-copies.ts';
+import { freePort } from '../../../../support/ports.ts';
+import { prepared } from '../../../../support/prepared-cluster.ts';
+import { main } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { inKit, shell } from '../../../../support/shell.ts';
+import { openPane, reply } from '../../../../support/tmux.ts';
 
 const quorate = `'${process.execPath}' '${main}'`;
 

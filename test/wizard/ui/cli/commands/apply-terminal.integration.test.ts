@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { asUser, etcdctlFor } from '../../../../support/etcdctl.js';
-import { plannedCluster } from '../../../../support/local-cluster.js';
-import { main, runHint } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { openPane, reply } from '../../../../support/tmux.js';
+import { asUser, etcdctlFor } from '../../../../support/etcdctl.ts';
+import { plannedCluster } from '../../../../support/local-cluster.ts';
+import { main, runHint } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { openPane, reply } from '../../../../support/tmux.ts';
 
 requires('tmux', 'etcdctl').test('at a terminal, apply lists the changes, and makes all or none', async (t) => {
   const cluster = await plannedCluster(t);

@@ -3,17 +3,17 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { parsePlanText } from '../../../../../wizard/plan/parse.js';
-import { defaultPlan } from '../../../../../wizard/plan/plan.js';
-import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { version } from '../../../../../wizard/version.js';
-import { filesBelow, temporaryFolder } from '../../../../support/folders.js';
-import { plannedCluster } from '../../../../support/local-cluster.js';
-import { mountNamespace, withMountNamespace } from '../../../../support/mounts.js';
-import { execute } from '../../../../support/programs.js';
-import { main, quorate, runHere, start } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { shell } from '../../../../support/shell.js';
+import { parsePlanText } from '../../../../../wizard/plan/parse.ts';
+import { defaultPlan } from '../../../../../wizard/plan/plan.ts';
+import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { version } from '../../../../../wizard/version.ts';
+import { filesBelow, temporaryFolder } from '../../../../support/folders.ts';
+import { plannedCluster } from '../../../../support/local-cluster.ts';
+import { mountNamespace, withMountNamespace } from '../../../../support/mounts.ts';
+import { execute } from '../../../../support/programs.ts';
+import { main, quorate, runHere, start } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { shell } from '../../../../support/shell.ts';
 
 const systemdPlan = `version: 1
 cluster: { name: demo, engine: etcd, run: systemd }

@@ -1,10 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import test from 'ava';
-import { readLogTail } from '../../../../../wizard/members/runtime/local/member-log.js';
-import { appliedCluster, isAlive } from '../../../../support/local-cluster.js';
-import { freePorts } from '../../../../support/ports.js';
-import { eventually } from '../../../../support/wait.js';
+import { readLogTail } from '../../../../../wizard/members/runtime/local/member-log.ts';
+import { appliedCluster, isAlive } from '../../../../support/local-cluster.ts';
+import { freePorts } from '../../../../support/ports.ts';
+import { eventually } from '../../../../support/wait.ts';
 
 test('commands exit with 130 on Ctrl-C, and finish when repeated', async (t) => {
   const cluster = await appliedCluster(t);

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
-import { appliedCluster } from '../../../../support/local-cluster.js';
-import { main } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
+import { appliedCluster } from '../../../../support/local-cluster.ts';
+import { main } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
 
 for (const [shell, status] of [
   ['sh', '$?'],

@@ -7,12 +7,12 @@ import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { parse } from 'yaml';
-import { hasStartedBeforeChange } from '../../../../../wizard/operations/member-state/settings-record.js';
-import { acceptEtcd } from '../../../../support/flawed-etcd.js';
-import { filesBelow, temporaryFolder } from '../../../../support/folders.js';
-import { codeBlocks } from '../../../../support/markdown.js';
-import { runHere } from '../../../../support/quorate.js';
-import { etcdPath, requires } from '../../../../support/required-tools.js';
+import { hasStartedBeforeChange } from '../../../../../wizard/operations/member-state/settings-record.ts';
+import { acceptEtcd } from '../../../../support/flawed-etcd.ts';
+import { filesBelow, temporaryFolder } from '../../../../support/folders.ts';
+import { codeBlocks } from '../../../../support/markdown.ts';
+import { runHere } from '../../../../support/quorate.ts';
+import { etcdPath, requires } from '../../../../support/required-tools.ts';
 
 const init = ['init', '127.0.0.91', '--files-only'];
 

@@ -2,10 +2,10 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { parsePlanText } from '../../../../../wizard/plan/parse.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { plannedCluster } from '../../../../support/local-cluster.js';
-import { quorate, start } from '../../../../support/quorate.js';
+import { parsePlanText } from '../../../../../wizard/plan/parse.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { plannedCluster } from '../../../../support/local-cluster.ts';
+import { quorate, start } from '../../../../support/quorate.ts';
 
 /** Command lines that read a file which a person names; `FILE` is that. */
 const readers: readonly (readonly string[])[] = [

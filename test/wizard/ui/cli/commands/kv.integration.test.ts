@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { keysWithPrefix, revision } from '#cluster';
-import { engineNames } from '../../../../../wizard/plan/values.js';
-import { etcdctlFor } from '../../../../support/etcdctl.js';
-import { endsBroken } from '../../../../support/final-checks/index.js';
-import { appliedCluster, rootClient, type TestCluster } from '../../../../support/local-cluster.js';
-import { main, quorate, runHere } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { eventually } from '../../../../support/wait.js';
+import { engineNames } from '../../../../../wizard/plan/values.ts';
+import { etcdctlFor } from '../../../../support/etcdctl.ts';
+import { endsBroken } from '../../../../support/final-checks/index.ts';
+import { appliedCluster, rootClient, type TestCluster } from '../../../../support/local-cluster.ts';
+import { main, quorate, runHere } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { eventually } from '../../../../support/wait.ts';
 
 const withTools = requires('etcd', 'etcdctl');
 

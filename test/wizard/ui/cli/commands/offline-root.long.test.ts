@@ -1,9 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { authority, ec, workshop } from '../../../../pki/workshop.js';
-import { quorate, runHere, start } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
+import { authority, ec, workshop } from '../../../../pki/workshop.ts';
+import { quorate, runHere, start } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
 
 const openssl = requires('openssl');
 const plan = `version: 1

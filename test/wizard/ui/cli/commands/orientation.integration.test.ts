@@ -1,11 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { appliedCluster, plannedCluster } from '../../../../support/local-cluster.js';
-import { runHere, runHint } from '../../../../support/quorate.js';
-import { parseOnly } from '../suggestions/parse.js';
+import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { appliedCluster, plannedCluster } from '../../../../support/local-cluster.ts';
+import { runHere, runHint } from '../../../../support/quorate.ts';
+import { parseOnly } from '../suggestions/parse.ts';
 
 test('the help fits on a screen, names every command, and has valid examples', async (t) => {
   const { code, stdout } = await runHere(['--help']);

@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { main, quorate, runHere, start } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { openPane } from '../../../../support/tmux.js';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { main, quorate, runHere, start } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { openPane } from '../../../../support/tmux.ts';
 
 const terminal = requires('tmux');
 const shell = requires('bash');

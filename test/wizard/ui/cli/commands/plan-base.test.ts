@@ -3,10 +3,10 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import test, { type ExecutionContext } from 'ava';
-import type { Change } from '../../../../../wizard/operations/edits/change.js';
-import { exitCodes } from '../../../../../wizard/util/errors/errors.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { main, runHere } from '../../../../support/quorate.js';
+import type { Change } from '../../../../../wizard/operations/edits/change.ts';
+import { exitCodes } from '../../../../../wizard/util/errors/errors.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { main, runHere } from '../../../../support/quorate.ts';
 
 const [oldKey, newKey] = [
   'age1sakaqsms4s0syu4l9xy8sp7k9dsr73h9d7q0gun689jhy4zk6d6ssmynvk',

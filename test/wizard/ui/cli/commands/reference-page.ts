@@ -7,8 +7,8 @@ import {
   newRoleOptions,
   type ParsedCommand,
   releaseOptions,
-} from '../../../../../wizard/ui/cli/command.js';
-import { introduction, noteOn, sections } from './reference-notes.js';
+} from '../../../../../wizard/ui/cli/command.ts';
+import { introduction, noteOn, sections } from './reference-notes.ts';
 
 // docs/reference/commands.md from the catalogue: what --help says, and what is worth a note.
 

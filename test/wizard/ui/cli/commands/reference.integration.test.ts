@@ -1,10 +1,10 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
-import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { noted } from './reference-notes.js';
-import { commandReference } from './reference-page.js';
+import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { noted } from './reference-notes.ts';
+import { commandReference } from './reference-page.ts';
 
-const page = new URL('../../../../../../docs/reference/commands.md', import.meta.url);
+const page = new URL('../../../../../docs/reference/commands.md', import.meta.url);
 
 test('docs/reference/commands.md matches the catalogue of commands', (t) => {
   const written = commandReference(commands);

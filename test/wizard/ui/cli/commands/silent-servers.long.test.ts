@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
-import { appliedCluster, type TestCluster } from '../../../../support/local-cluster.js';
-import { start } from '../../../../support/quorate.js';
+import { appliedCluster, type TestCluster } from '../../../../support/local-cluster.ts';
+import { start } from '../../../../support/quorate.ts';
 
 /** One command for each way to connect. DIR is that of a cluster whose member's port belongs to another server. */
 const commands: readonly string[] = [

@@ -1,12 +1,12 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { checkAndStopAtEnd } from '../../../../support/local-cluster.js';
-import { freePorts } from '../../../../support/ports.js';
-import { main } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { answer, choose, chooseToChange, openPane } from '../../../../support/tmux.js';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { checkAndStopAtEnd } from '../../../../support/local-cluster.ts';
+import { freePorts } from '../../../../support/ports.ts';
+import { main } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { answer, choose, chooseToChange, openPane } from '../../../../support/tmux.ts';
 
 const terminal = requires('tmux');
 

@@ -3,11 +3,11 @@
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImplementationFn } from 'ava';
-import { canSpeak, makeToken, softhsm } from '../../../../pki/softhsm.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { main, quorate } from '../../../../support/quorate.js';
-import { requires, unavailable } from '../../../../support/required-tools.js';
-import { openPane } from '../../../../support/tmux.js';
+import { canSpeak, makeToken, softhsm } from '../../../../pki/softhsm.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { main, quorate } from '../../../../support/quorate.ts';
+import { requires, unavailable } from '../../../../support/required-tools.ts';
+import { openPane } from '../../../../support/tmux.ts';
 
 const terminal = requires('tmux', 'softhsm2-util');
 

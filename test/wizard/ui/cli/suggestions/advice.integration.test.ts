@@ -1,15 +1,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
-import { withLock } from '../../../../../wizard/dir/lock.js';
-import { addDeployedMembers } from '../../../../../wizard/members/runtime/hosts/deployed.js';
-import { runModes } from '../../../../../wizard/plan/values.js';
-import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.js';
-import { adviceTable } from '../../../../../wizard/ui/cli/suggestions/advice.js';
-import { readCluster } from '../../../../../wizard/ui/cli/suggestions/situation.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { runHere } from '../../../../support/quorate.js';
-import { parseOnly } from './parse.js';
+import { withLock } from '../../../../../wizard/dir/lock.ts';
+import { addDeployedMembers } from '../../../../../wizard/members/runtime/hosts/deployed.ts';
+import { runModes } from '../../../../../wizard/plan/values.ts';
+import { commands } from '../../../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { adviceTable } from '../../../../../wizard/ui/cli/suggestions/advice.ts';
+import { readCluster } from '../../../../../wizard/ui/cli/suggestions/situation.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { runHere } from '../../../../support/quorate.ts';
+import { parseOnly } from './parse.ts';
 
 const modes = ['none', 'deployed', ...runModes] as const;
 type Mode = (typeof modes)[number];

@@ -1,6 +1,6 @@
-import { etcdctlFor } from '../../../../support/etcdctl.js';
-import { appliedCluster } from '../../../../support/local-cluster.js';
-import { requires } from '../../../../support/required-tools.js';
+import { etcdctlFor } from '../../../../support/etcdctl.ts';
+import { appliedCluster } from '../../../../support/local-cluster.ts';
+import { requires } from '../../../../support/required-tools.ts';
 
 requires('etcdctl').test("the manual's aliases work on a running cluster", async (t) => {
   const cluster = await appliedCluster(t, { count: 1 });

@@ -1,10 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { main, runHere } from '../../../../support/quorate.js';
-import { requires } from '../../../../support/required-tools.js';
-import { openPane } from '../../../../support/tmux.js';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { main, runHere } from '../../../../support/quorate.ts';
+import { requires } from '../../../../support/required-tools.ts';
+import { openPane } from '../../../../support/tmux.ts';
 
 test('a subcommand after an alias is not taken for a name', async (t) => {
   const dir = temporaryFolder(t);

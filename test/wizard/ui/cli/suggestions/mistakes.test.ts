@@ -1,8 +1,8 @@
 import test from 'ava';
-import { spellings } from '../../../../../wizard/ui/cli/catalogue/aliases.js';
-import { temporaryFolder } from '../../../../support/folders.js';
-import { runHere } from '../../../../support/quorate.js';
-import { parseOnly } from './parse.js';
+import { spellings } from '../../../../../wizard/ui/cli/catalogue/aliases.ts';
+import { temporaryFolder } from '../../../../support/folders.ts';
+import { runHere } from '../../../../support/quorate.ts';
+import { parseOnly } from './parse.ts';
 
 const corrections = {
   'usr add ann --rol r --untl=3d': 'user add ann --role r --until=3d',

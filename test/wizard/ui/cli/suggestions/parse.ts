@@ -1,5 +1,5 @@
-import { findSpelling } from '../../../../../wizard/ui/cli/catalogue/aliases.js';
-import { addGlobalOptions, addSyntax, LenientParser } from '../../../../../wizard/ui/cli/syntax.js';
+import { findSpelling } from '../../../../../wizard/ui/cli/catalogue/aliases.ts';
+import { addGlobalOptions, addSyntax, LenientParser } from '../../../../../wizard/ui/cli/syntax.ts';
 
 /**
  * Parses a command line with the catalogue's syntax, without running it.

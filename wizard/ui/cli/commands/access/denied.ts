@@ -1,14 +1,14 @@
-import { type DeniedRequest, fetchDeniedRequests, mergeMembers } from '../../../../access/denied.js';
-import { engineFor } from '../../../../members/engine/engines.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatTimestamp, quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { readPlan } from '../plan-file.js';
+import { type DeniedRequest, fetchDeniedRequests, mergeMembers } from '../../../../access/denied.ts';
+import { engineFor } from '../../../../members/engine/engines.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatTimestamp, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { readPlan } from '../plan-file.ts';
 
 /**
  * Matches the gRPC methods that need write access. Locks and elections are transactions, and every transaction counts

@@ -1,9 +1,9 @@
 import { intervalOf, keysWithPrefix } from '#cluster';
 import { publicMode } from '#pki';
-import { observeAccess } from '../../../../access/dir-site.js';
-import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../../access/export.js';
-import { formatPermissions } from '../../../../access/format-keys.js';
-import { readAccess } from '../../../../access/live.js';
+import { observeAccess } from '../../../../access/dir-site.ts';
+import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../../access/export.ts';
+import { formatPermissions } from '../../../../access/format-keys.ts';
+import { readAccess } from '../../../../access/live.ts';
 import {
   type AccessMode,
   buildAccessMatrix,
@@ -11,21 +11,21 @@ import {
   explainPermission as explainAccess,
   formatRowRoles,
   type MatrixRow,
-} from '../../../../access/matrix.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { matrixPage } from '../../../../portal/pages/status-page.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.js';
-import { didYouMean } from '../../../../util/nearest.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { writeOutput } from '../../output.js';
-import { printPlanFinding } from '../../report.js';
-import type { CommandResult } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { findPlan } from '../plan-file.js';
-import { withStore } from '../store-connection.js';
+} from '../../../../access/matrix.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { matrixPage } from '../../../../portal/pages/status-page.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import { didYouMean } from '../../../../util/nearest.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { writeOutput } from '../../output.ts';
+import { printPlanFinding } from '../../report.ts';
+import type { CommandResult } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { findPlan } from '../plan-file.ts';
+import { withStore } from '../store-connection.ts';
 
 /** Runs `quorate access export`. Exits with 1 if the file can't express all users, roles and permissions. */
 export async function exportAccess(context: Context, given: Options<'access export'>): Promise<ExitCode> {

@@ -1,15 +1,15 @@
 // `access apply --file` writes no kit and no history, so only what reads the store's own dates can enforce its dates.
 
 import { readClientFiles } from '#pki';
-import { endsGrants, requireEnforcer } from '../../../../access/probes/end-dates.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { enforcerOf } from '../../../../plan/enforcer.js';
-import { mapConcurrent } from '../../../../util/concurrent.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { resolveOptionalPath } from '../../catalogue/options.js';
-import type { ConnectionOptions, Context } from '../../command.js';
-import { parseEndpointsOption, withEndpointUrls } from '../store-connection.js';
+import { endsGrants, requireEnforcer } from '../../../../access/probes/end-dates.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { enforcerOf } from '../../../../plan/enforcer.ts';
+import { mapConcurrent } from '../../../../util/concurrent.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { resolveOptionalPath } from '../../catalogue/options.ts';
+import type { ConnectionOptions, Context } from '../../command.ts';
+import { parseEndpointsOption, withEndpointUrls } from '../store-connection.ts';
 
 async function doEndpointsEndGrants({ signal }: Context, given: ConnectionOptions): Promise<boolean> {
   const [ca, certificate, key] = [given.cacert, given.cert, given.key].map(resolveOptionalPath);

@@ -1,27 +1,27 @@
 import { isDeepStrictEqual } from 'node:util';
 import { intervalOf } from '#cluster';
 import { dayMs } from '#pki';
-import { eventColumns, grantColumns, toCsv } from '../../../../access/history/csv.js';
-import type { AccessHistory } from '../../../../access/history/events.js';
-import { unknownAuthor } from '../../../../access/history/events.js';
-import { describeEvent, describeRanges } from '../../../../access/history/format.js';
-import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../../access/history/grants.js';
-import { summarizeHistory } from '../../../../access/history/log.js';
-import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../../access/history/permissions.js';
-import { synchronizeHistory } from '../../../../access/records/synchronize.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { observeStore } from '../../../../operations/credentials/observe.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { expiryRule, parseExpiry } from '../../../../plan/until.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.js';
-import { didYouMean } from '../../../../util/nearest.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { readPlan } from '../plan-file.js';
+import { eventColumns, grantColumns, toCsv } from '../../../../access/history/csv.ts';
+import type { AccessHistory } from '../../../../access/history/events.ts';
+import { unknownAuthor } from '../../../../access/history/events.ts';
+import { describeEvent, describeRanges } from '../../../../access/history/format.ts';
+import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../../access/history/grants.ts';
+import { summarizeHistory } from '../../../../access/history/log.ts';
+import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../../access/history/permissions.ts';
+import { synchronizeHistory } from '../../../../access/records/synchronize.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { observeStore } from '../../../../operations/credentials/observe.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { expiryRule, parseExpiry } from '../../../../plan/until.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import { didYouMean } from '../../../../util/nearest.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { readPlan } from '../plan-file.ts';
 
 /**
  * Returns the period that `--at` selects, in epoch milliseconds: a whole day in UTC, or a single moment. Without

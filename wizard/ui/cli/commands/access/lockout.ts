@@ -2,20 +2,20 @@
 
 import { join } from 'node:path';
 import type { EtcdClient } from '#cluster';
-import { readAccess } from '../../../../access/live.js';
-import { toUsersAndRoles } from '../../../../access/users-and-roles.js';
-import { issuedFolder, kitFiles } from '../../../../dir/layout.js';
-import { servesKubernetes } from '../../../../members/client/client.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { clientRoles } from '../../../../operations/adopt/clients.js';
+import { readAccess } from '../../../../access/live.ts';
+import { toUsersAndRoles } from '../../../../access/users-and-roles.ts';
+import { issuedFolder, kitFiles } from '../../../../dir/layout.ts';
+import { servesKubernetes } from '../../../../members/client/client.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { clientRoles } from '../../../../operations/adopt/clients.ts';
 import {
   type AuthLockout,
   evidenceOfUse,
   findLockoutsToName,
   kubernetesClient,
-} from '../../../../operations/adopt/lockout.js';
-import type { ReviewedClients } from '../../../../operations/apply/auth-review.js';
-import { AccessDecision } from '../../../../operations/users/decision.js';
+} from '../../../../operations/adopt/lockout.ts';
+import type { ReviewedClients } from '../../../../operations/apply/auth-review.ts';
+import { AccessDecision } from '../../../../operations/users/decision.ts';
 import {
   type ClientUser,
   type ExistingClient,
@@ -24,19 +24,19 @@ import {
   planClientUsers,
   recordExistingClients,
   roleNameOf,
-} from '../../../../operations/users/existing-clients.js';
-import { proposeRole } from '../../../../operations/users/own-role.js';
-import { readAccessState } from '../../../../operations/users/state.js';
-import { type Plan, rootUserAndRole } from '../../../../plan/plan.js';
-import { userNameRule } from '../../../../plan/rules.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { confirmChange } from '../../prompts/ask.js';
-import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.js';
+} from '../../../../operations/users/existing-clients.ts';
+import { proposeRole } from '../../../../operations/users/own-role.ts';
+import { readAccessState } from '../../../../operations/users/state.ts';
+import { type Plan, rootUserAndRole } from '../../../../plan/plan.ts';
+import { userNameRule } from '../../../../plan/rules.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { confirmChange } from '../../prompts/ask.ts';
+import { askForClientRole, askWhetherHttp } from '../../prompts/role-choice.ts';
 
 /** Whether the plan can have a user with this name. It has to be valid, and differ from every member's name. */
 const canBeUser = ({ members }: Plan, name: string): boolean =>

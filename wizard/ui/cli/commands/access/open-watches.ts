@@ -1,15 +1,15 @@
 // With `--endpoints`, Quorate can't restart the members, so the watches of users who have lost access stay open.
 
 import { readClientFiles } from '#pki';
-import type { AccessDifference } from '../../../../access/access-difference.js';
-import { endsGrants } from '../../../../access/probes/end-dates.js';
-import { readActivity } from '../../../../access/restarts/activity.js';
-import { describeOpenConnections } from '../../../../access/restarts/messages.js';
-import { mapConcurrent } from '../../../../util/concurrent.js';
-import { leaveStep } from '../../../../util/errors/work.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { discoverOtherEndpoints, parseEndpointsOption, withEndpointUrls } from '../store-connection.js';
+import type { AccessDifference } from '../../../../access/access-difference.ts';
+import { endsGrants } from '../../../../access/probes/end-dates.ts';
+import { readActivity } from '../../../../access/restarts/activity.ts';
+import { describeOpenConnections } from '../../../../access/restarts/messages.ts';
+import { mapConcurrent } from '../../../../util/concurrent.ts';
+import { leaveStep } from '../../../../util/errors/work.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { discoverOtherEndpoints, parseEndpointsOption, withEndpointUrls } from '../store-connection.ts';
 
 /** Leaves the restart as a step, if a user has lost access and a member of etcd may have watches. */
 export async function checkOpenWatches(

@@ -1,13 +1,13 @@
 // What `bootstrap` and `access apply` do before they apply the plan's users and roles.
 
 import { hasServerResponded } from '#cluster';
-import { usersMissingFromPlan } from '../../../../access/records/roster.js';
-import { isUnavailable, withRootClient } from '../../../../members/client/client.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { describeStoreFailure, storeFailureError } from '../../../../operations/users/state.js';
-import type { Context, GlobalOptions } from '../../command.js';
-import { revocationPrompt } from '../confirm.js';
-import { readWorkspace, withEditedPlan } from '../plan-file.js';
+import { usersMissingFromPlan } from '../../../../access/records/roster.ts';
+import { isUnavailable, withRootClient } from '../../../../members/client/client.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { describeStoreFailure, storeFailureError } from '../../../../operations/users/state.ts';
+import type { Context, GlobalOptions } from '../../command.ts';
+import { revocationPrompt } from '../confirm.ts';
+import { readWorkspace, withEditedPlan } from '../plan-file.ts';
 
 /**
  * Opens a workspace with the pending edits of users and roles, and confirms the removal of deleted users.

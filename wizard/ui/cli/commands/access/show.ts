@@ -1,6 +1,6 @@
-import type { UserOrRoleChange } from '../../../../access/preview.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Terminal } from '../../terminal.js';
+import type { UserOrRoleChange } from '../../../../access/preview.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Terminal } from '../../terminal.ts';
 
 const colors = { create: 'green', change: 'yellow', remove: 'red', keep: 'dim' } as const;
 

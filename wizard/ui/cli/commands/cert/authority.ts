@@ -11,29 +11,29 @@ import {
   pemOf,
   validateAuthorityChain,
 } from '#pki';
-import { needsCaImport } from '../../../../artifacts/missing-ca.js';
-import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../../certificates/ca.js';
-import { shortLifeWarnings } from '../../../../certificates/ca-checks.js';
-import { importCaHistory } from '../../../../certificates/ca-history.js';
-import { requireAdoptedCa } from '../../../../dir/adopted-ca.js';
-import { isAdopted } from '../../../../dir/adoption.js';
-import { openDirAuthority, withDirLedger } from '../../../../dir/authority.js';
-import { pkiFolder, planFile } from '../../../../dir/layout.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { requireClientCa, tryImportedRevocations } from '../../../../operations/adopt/client-ca.js';
-import { recordClientsNear } from '../../../../operations/adopt/clients.js';
-import { hasCluster, type Plan } from '../../../../plan/plan.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { newPassphraseVariable } from '../../given-secrets.js';
-import { askNewPassphrase, readNewPassphrase } from '../../passphrases.js';
-import type { CommandResult } from '../../result.js';
-import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
-import { withCaEdits } from './pending-edits.js';
-import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.js';
+import { needsCaImport } from '../../../../artifacts/missing-ca.ts';
+import { changeCaPassphrase, createCaCsr, importCa, installCa } from '../../../../certificates/ca.ts';
+import { shortLifeWarnings } from '../../../../certificates/ca-checks.ts';
+import { importCaHistory } from '../../../../certificates/ca-history.ts';
+import { requireAdoptedCa } from '../../../../dir/adopted-ca.ts';
+import { isAdopted } from '../../../../dir/adoption.ts';
+import { openDirAuthority, withDirLedger } from '../../../../dir/authority.ts';
+import { pkiFolder, planFile } from '../../../../dir/layout.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { requireClientCa, tryImportedRevocations } from '../../../../operations/adopt/client-ca.ts';
+import { recordClientsNear } from '../../../../operations/adopt/clients.ts';
+import { hasCluster, type Plan } from '../../../../plan/plan.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { newPassphraseVariable } from '../../given-secrets.ts';
+import { askNewPassphrase, readNewPassphrase } from '../../passphrases.ts';
+import type { CommandResult } from '../../result.ts';
+import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.ts';
+import { withCaEdits } from './pending-edits.ts';
+import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.ts';
 
 export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<CommandResult> {
   const { dir } = context;

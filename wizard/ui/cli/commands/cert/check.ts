@@ -1,13 +1,13 @@
 // Implements `quorate cert renew --check`.
 
 import { daysLeft, replaceFile } from '#pki';
-import { type InventoryEntry, needsRenewal } from '../../../../certificates/due.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
-import { pluralize } from '../../../../util/format.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
+import { type InventoryEntry, needsRenewal } from '../../../../certificates/due.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import { pluralize } from '../../../../util/format.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
 
 export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => ({
   name: entry.name,
@@ -36,7 +36,7 @@ export async function checkCertificates(
   const metricsFile = resolveOptionalPath(given.metricsFile);
   if (metricsFile !== undefined) {
     const { certificateMetrics, lateAccessMetrics, upkeepMetrics } = await import(
-      '../../../../operations/upkeep/metrics.js'
+      '../../../../operations/upkeep/metrics.ts'
     );
     const metrics = [
       await certificateMetrics(entries, dir, at),

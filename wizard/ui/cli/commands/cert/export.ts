@@ -14,23 +14,23 @@ import {
   pkcs12File,
   trustBundleFile,
   truststoreFile,
-} from '../../../../certificates/export/formats.js';
+} from '../../../../certificates/export/formats.ts';
 import {
   kubeadmExport,
   looksLikePath,
   resolveSourceByName,
   resolveSourceByPath,
-} from '../../../../certificates/export/source.js';
-import { writeExport } from '../../../../certificates/export/write.js';
-import { kitFiles } from '../../../../dir/layout.js';
-import { clientUrl, kitUsersOf } from '../../../../plan/plan.js';
-import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { readSecret } from '../../secret-input.js';
-import type { Terminal } from '../../terminal.js';
-import { readPlan, readPlanOrStandalone } from '../plan-file.js';
+} from '../../../../certificates/export/source.ts';
+import { writeExport } from '../../../../certificates/export/write.ts';
+import { kitFiles } from '../../../../dir/layout.ts';
+import { clientUrl, kitUsersOf } from '../../../../plan/plan.ts';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { readSecret } from '../../secret-input.ts';
+import type { Terminal } from '../../terminal.ts';
+import { readPlan, readPlanOrStandalone } from '../plan-file.ts';
 
 /** Runs `quorate cert export`. */
 export async function exportCertificate(context: Context, given: Options<'cert export'>): Promise<CommandResult> {

@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
 import { Inventory, isFolder, type LintResult, lintFile, PkiError } from '#pki';
-import { exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { skippedSuffix } from '../../skipped.js';
-import type { Terminal } from '../../terminal.js';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { skippedSuffix } from '../../skipped.ts';
+import type { Terminal } from '../../terminal.ts';
 
 interface LintedFile {
   readonly path: string;

@@ -8,23 +8,23 @@ import {
   type SerialReservation,
   stateOf,
 } from '#pki';
-import { syncPortalRecordsInDir } from '../../../../access/records/administration.js';
-import { formatWarnings, type InventoryEntry } from '../../../../certificates/due.js';
-import { ledgerEntryName, selectFromLedgers } from '../../../../certificates/find.js';
-import { findSuccessors } from '../../../../certificates/successors.js';
-import { withDirLedgers } from '../../../../dir/authority.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import type { Plan } from '../../../../plan/plan.js';
-import type { Finding } from '../../../../util/errors/finding.js';
-import { unknownChoiceFinding, usageErrorFromFindings } from '../../../../util/errors/usage.js';
-import { pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import type { TableCell } from '../../terminal.js';
-import { parsePeriodOption } from '../period.js';
-import { findPlan } from '../plan-file.js';
-import { inventoryEntryJson } from './check.js';
+import { syncPortalRecordsInDir } from '../../../../access/records/administration.ts';
+import { formatWarnings, type InventoryEntry } from '../../../../certificates/due.ts';
+import { ledgerEntryName, selectFromLedgers } from '../../../../certificates/find.ts';
+import { findSuccessors } from '../../../../certificates/successors.ts';
+import { withDirLedgers } from '../../../../dir/authority.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import type { Finding } from '../../../../util/errors/finding.ts';
+import { unknownChoiceFinding, usageErrorFromFindings } from '../../../../util/errors/usage.ts';
+import { pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import type { TableCell } from '../../terminal.ts';
+import { parsePeriodOption } from '../period.ts';
+import { findPlan } from '../plan-file.ts';
+import { inventoryEntryJson } from './check.ts';
 
 export async function certListCommand(context: Context, given: Options<'cert list'>): Promise<CommandResult> {
   const { terminal } = context;
@@ -75,7 +75,7 @@ async function findUnlisted(
   if (endsUntil === undefined || filter !== undefined || page > 1) return [];
   const plan = await findValidPlan(context);
   if (plan === undefined) return [];
-  const { collectInventory } = await import('../../../../certificates/inventory/inventory.js');
+  const { collectInventory } = await import('../../../../certificates/inventory/inventory.ts');
   const inventory = await collectInventory(openWorkspace(context, plan), { only: 'live' });
   return withDirLedgers(context, (ledgers) =>
     inventory.filter(({ certificate }) => {

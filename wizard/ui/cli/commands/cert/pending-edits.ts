@@ -1,12 +1,12 @@
 // The edits of the plan that only new keys or a new CA put into effect.
 
-import { withUsableEdits } from '../../../../dir/plan-store.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import { formatFields, listEditedFields } from '../../../../plan/differences.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { formatNames } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
+import { withUsableEdits } from '../../../../dir/plan-store.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { formatFields, listEditedFields } from '../../../../plan/differences.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { formatNames } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
 
 const caFields = [
   'keyType',

@@ -1,12 +1,12 @@
 import type { LedgerEntry } from '#pki';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { formatWarnings } from '../../../../certificates/due.js';
-import { readFileEntries } from '../../../../certificates/inventory/files.js';
-import type { ManagedCertificate } from '../../../../certificates/managed.js';
-import { issuedFolder, kitsFolder, membersFolder } from '../../../../dir/layout.js';
-import { installerHint } from '../../../../members/runtime/installer-hints.js';
-import { runtimeFor } from '../../../../members/runtime/runtimes.js';
-import { openWorkspace, type Workspace } from '../../../../members/workspace.js';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { formatWarnings } from '../../../../certificates/due.ts';
+import { readFileEntries } from '../../../../certificates/inventory/files.ts';
+import type { ManagedCertificate } from '../../../../certificates/managed.ts';
+import { issuedFolder, kitsFolder, membersFolder } from '../../../../dir/layout.ts';
+import { installerHint } from '../../../../members/runtime/installer-hints.ts';
+import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
+import { openWorkspace, type Workspace } from '../../../../members/workspace.ts';
 import {
   findCertificatesOfOldKeys,
   inspectCertificates,
@@ -17,20 +17,20 @@ import {
   type Renewal,
   type RenewalRequest,
   renewCertificates,
-} from '../../../../operations/upkeep/renew.js';
-import { type Plan, rootUserAndRole } from '../../../../plan/plan.js';
-import { certificateDaysRule } from '../../../../plan/rules.js';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { Fact } from '../../layout.js';
-import { printSummary } from '../../result.js';
-import { readPlanOrStandalone } from '../plan-file.js';
-import { checkCertificates, inventoryEntryJson } from './check.js';
-import { refusePendingKeyTypes } from './pending-edits.js';
+} from '../../../../operations/upkeep/renew.ts';
+import { type Plan, rootUserAndRole } from '../../../../plan/plan.ts';
+import { certificateDaysRule } from '../../../../plan/rules.ts';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { Fact } from '../../layout.ts';
+import { printSummary } from '../../result.ts';
+import { readPlanOrStandalone } from '../plan-file.ts';
+import { checkCertificates, inventoryEntryJson } from './check.ts';
+import { refusePendingKeyTypes } from './pending-edits.ts';
 
 export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<ExitCode> {
   const { renewed, code } = await renewAndReport(context, given);

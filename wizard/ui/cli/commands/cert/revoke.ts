@@ -1,34 +1,34 @@
 import { type CrlState, type LedgerEntry, maxLeafDays, type RevocationReason, revocationReasons } from '#pki';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { ledgerEntryName, selectFromLedgers } from '../../../../certificates/find.js';
-import { inspectCrlCopies, type MemberCrlCopy, updateCrl } from '../../../../certificates/revoking.js';
-import { withDirLedgers } from '../../../../dir/authority.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { openWorkspace } from '../../../../members/workspace.js';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { ledgerEntryName, selectFromLedgers } from '../../../../certificates/find.ts';
+import { inspectCrlCopies, type MemberCrlCopy, updateCrl } from '../../../../certificates/revoking.ts';
+import { withDirLedgers } from '../../../../dir/authority.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
 import {
   describeReplacements,
   type PlannedRevocation,
   planRevocation,
-} from '../../../../operations/credentials/certificate-choice.js';
-import type { EndedCredentials } from '../../../../operations/credentials/end.js';
-import { endCredentials } from '../../../../operations/credentials/end.js';
-import type { Credential } from '../../../../operations/credentials/list.js';
-import { reportCrlDistribution } from '../../../../operations/deliver-certificates.js';
-import type { ExitCode } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
+} from '../../../../operations/credentials/certificate-choice.ts';
+import type { EndedCredentials } from '../../../../operations/credentials/end.ts';
+import { endCredentials } from '../../../../operations/credentials/end.ts';
+import type { Credential } from '../../../../operations/credentials/list.ts';
+import { reportCrlDistribution } from '../../../../operations/deliver-certificates.ts';
+import type { ExitCode } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
 import {
   unknownChoiceFinding,
   usageError,
   usageErrorFromFindings,
   validateNumberFlag,
-} from '../../../../util/errors/usage.js';
-import { formatNames, pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { type CommandResult, printSummary, type Summary } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { readPlanOrStandalone } from '../plan-file.js';
-import { concludeRevocation } from '../revocation.js';
+} from '../../../../util/errors/usage.ts';
+import { formatNames, pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { type CommandResult, printSummary, type Summary } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readPlanOrStandalone } from '../plan-file.ts';
+import { concludeRevocation } from '../revocation.ts';
 
 const title = (entry: LedgerEntry): string =>
   `${entry.serial}, ${entry.profile} certificate of ${ledgerEntryName(entry)}`;

@@ -1,41 +1,41 @@
 import { join } from 'node:path';
 import { authorityFiles, readTextIfPresent } from '#pki';
-import { syncPortalRecords } from '../../../../access/records/administration.js';
-import { droppedPkiFolder, pkiFolder } from '../../../../dir/layout.js';
-import { recordApplied } from '../../../../dir/record-write.js';
+import { syncPortalRecords } from '../../../../access/records/administration.ts';
+import { droppedPkiFolder, pkiFolder } from '../../../../dir/layout.ts';
+import { recordApplied } from '../../../../dir/record-write.ts';
 import {
   hasCaMarker,
   type RotationStage,
   readRotationStage,
   rotationReplacesKeys,
   serverCaFolder,
-} from '../../../../dir/rotation-stage.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { requireNoMissingUsers } from '../../../../operations/credentials/missing-users.js';
-import { cancelCaRotation } from '../../../../operations/rotation/cancel.js';
-import { readLeakedPasswords } from '../../../../operations/rotation/passwords.js';
-import { runCaRotation } from '../../../../operations/rotation/rotate.js';
-import { type Plan, usersOf } from '../../../../plan/plan.js';
-import { exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { isBeforeWork } from '../../../../util/errors/work.js';
-import { formatNames } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { confirmChange } from '../../prompts/ask.js';
-import { type CommandResult, printSummary } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { readPlan } from '../plan-file.js';
-import { refusePendingAdminRemovals, refusePendingKeyTypes, withCaEdits } from './pending-edits.js';
+} from '../../../../dir/rotation-stage.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { requireNoMissingUsers } from '../../../../operations/credentials/missing-users.ts';
+import { cancelCaRotation } from '../../../../operations/rotation/cancel.ts';
+import { readLeakedPasswords } from '../../../../operations/rotation/passwords.ts';
+import { runCaRotation } from '../../../../operations/rotation/rotate.ts';
+import { type Plan, usersOf } from '../../../../plan/plan.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { isBeforeWork } from '../../../../util/errors/work.ts';
+import { formatNames } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { confirmChange } from '../../prompts/ask.ts';
+import { type CommandResult, printSummary } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readPlan } from '../plan-file.ts';
+import { refusePendingAdminRemovals, refusePendingKeyTypes, withCaEdits } from './pending-edits.ts';
 import {
   afterLeakLines,
   clientRotationInstructions,
   findRotationLockouts,
   lockoutLines,
   type RotationLockouts,
-} from './rotation-notes.js';
-import { confirmWarnings, readSuppliedCa } from './supplied-ca.js';
+} from './rotation-notes.ts';
+import { confirmWarnings, readSuppliedCa } from './supplied-ca.ts';
 
 const words: Readonly<Record<RotationStage, string>> = {
   none: 'the CA is not being replaced',

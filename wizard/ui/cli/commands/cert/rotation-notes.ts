@@ -1,26 +1,26 @@
 import { join } from 'node:path';
 import { authorityFiles, certificateKeyType, isFolder, readCertificate } from '#pki';
-import { withoutWithheldKits } from '../../../../artifacts/withheld-kits.js';
-import { ledgerEntryName } from '../../../../certificates/find.js';
-import { type ManagedCertificate, readManagedCertificates } from '../../../../certificates/managed.js';
-import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../../dir/control-plane.js';
-import { issuedFolder, kubeadmFolder, oldPkiFolder, pkiFolder } from '../../../../dir/layout.js';
-import { rotationReplacesKeys, serverCaFolder } from '../../../../dir/rotation-stage.js';
-import { copyToControlPlaneHint, restartApiServerHint } from '../../../../operations/kubernetes/bundles.js';
-import { findUnreplacedCertificates } from '../../../../operations/rotation/old-certificates.js';
-import { usersWithLeakedPassword } from '../../../../operations/rotation/passwords.js';
-import { apiServerUser } from '../../../../plan/applications.js';
-import { kitUsersOf, type Plan, type User, usersOf } from '../../../../plan/plan.js';
+import { withoutWithheldKits } from '../../../../artifacts/withheld-kits.ts';
+import { ledgerEntryName } from '../../../../certificates/find.ts';
+import { type ManagedCertificate, readManagedCertificates } from '../../../../certificates/managed.ts';
+import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../../dir/control-plane.ts';
+import { issuedFolder, kubeadmFolder, oldPkiFolder, pkiFolder } from '../../../../dir/layout.ts';
+import { rotationReplacesKeys, serverCaFolder } from '../../../../dir/rotation-stage.ts';
+import { copyToControlPlaneHint, restartApiServerHint } from '../../../../operations/kubernetes/bundles.ts';
+import { findUnreplacedCertificates } from '../../../../operations/rotation/old-certificates.ts';
+import { usersWithLeakedPassword } from '../../../../operations/rotation/passwords.ts';
+import { apiServerUser } from '../../../../plan/applications.ts';
+import { kitUsersOf, type Plan, type User, usersOf } from '../../../../plan/plan.ts';
 import {
   describeNewPortalKeys,
   portalLockouts,
   portalMovesKeys,
   type RotationLockout,
-} from '../../../../portal/lockouts.js';
-import { command } from '../../../../util/errors/hints.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
-import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.js';
+} from '../../../../portal/lockouts.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
+import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../kit-notes.ts';
 
 // The instructions and warnings about clients that `cert rotate-ca` prints.
 

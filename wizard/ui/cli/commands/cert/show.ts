@@ -10,17 +10,17 @@ import {
   pemOf,
   stateOf,
 } from '#pki';
-import { looksLikePath } from '../../../../certificates/export/source.js';
-import { findCertificatePem, findLedgerEntries, ledgerEntryName } from '../../../../certificates/find.js';
-import { withDirLedgers } from '../../../../dir/authority.js';
-import { pkiFolder } from '../../../../dir/layout.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { pluralize, quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.js';
+import { looksLikePath } from '../../../../certificates/export/source.ts';
+import { findCertificatePem, findLedgerEntries, ledgerEntryName } from '../../../../certificates/find.ts';
+import { withDirLedgers } from '../../../../dir/authority.ts';
+import { pkiFolder } from '../../../../dir/layout.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { pluralize, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { certificateStateCell, daysLeftCell, ledgerEntryJson } from './list.ts';
 
 /** Runs `quorate cert show`. If the argument is both a name in the ledger and a file, the name takes precedence. */
 export async function certShowCommand(context: Context, given: Options<'cert show'>): Promise<CommandResult> {

@@ -13,13 +13,13 @@ import {
   readWholeFile,
   withOwnCertificateFirst,
 } from '#pki';
-import type { ConfirmWarnings, SuppliedCa } from '../../../../certificates/ca.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context, GlobalOptions } from '../../command.js';
-import { confirmChange } from '../../prompts/ask.js';
-import { readSecret } from '../../secret-input.js';
+import type { ConfirmWarnings, SuppliedCa } from '../../../../certificates/ca.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context, GlobalOptions } from '../../command.ts';
+import { confirmChange } from '../../prompts/ask.ts';
+import { readSecret } from '../../secret-input.ts';
 
 const maxFileBytes = 4_194_304;
 

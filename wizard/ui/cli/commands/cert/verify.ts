@@ -1,42 +1,42 @@
 import { resolve, sep } from 'node:path';
 import { findingImpacts, type LedgerLookup, readText } from '#pki';
-import { verifyDir } from '../../../../certificates/verify/dir.js';
+import { verifyDir } from '../../../../certificates/verify/dir.ts';
 import {
   memberTlsEndpoints,
   parseEndpoints,
   verifyServedCertificates,
-} from '../../../../certificates/verify/endpoints.js';
-import { verifyForeignCertificate } from '../../../../certificates/verify/foreign.js';
-import { skipUnreachablePeers } from '../../../../certificates/verify/peer-network.js';
+} from '../../../../certificates/verify/endpoints.ts';
+import { verifyForeignCertificate } from '../../../../certificates/verify/foreign.ts';
+import { skipUnreachablePeers } from '../../../../certificates/verify/peer-network.ts';
 import {
   authorityPaths,
   collectVerifyTargets,
   issuedVerifyTargets,
   plannedVerifyTargets,
   type VerifyTarget,
-} from '../../../../certificates/verify/subject.js';
+} from '../../../../certificates/verify/subject.ts';
 import {
   type VerificationResult,
   type VerifyOptions,
   verifyAuthority,
   verifyCertificates,
   verifyCrls,
-} from '../../../../certificates/verify/verify.js';
-import { withOptionalLedger } from '../../../../dir/authority.js';
-import { type DoctorFinding, explainFinding, findingJson, severityLabels } from '../../../../doctor/finding.js';
-import { caFileKeyTypeFindings } from '../../../../doctor/key-type.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { mapConcurrent } from '../../../../util/concurrent.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import type { SkippedCheck } from '../../../../util/errors/skipped.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { printSkippedChecks } from '../../skipped.js';
-import type { Terminal } from '../../terminal.js';
-import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.js';
-import { findingTotals } from './lint.js';
+} from '../../../../certificates/verify/verify.ts';
+import { withOptionalLedger } from '../../../../dir/authority.ts';
+import { type DoctorFinding, explainFinding, findingJson, severityLabels } from '../../../../doctor/finding.ts';
+import { caFileKeyTypeFindings } from '../../../../doctor/key-type.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { mapConcurrent } from '../../../../util/concurrent.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import type { SkippedCheck } from '../../../../util/errors/skipped.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { printSkippedChecks } from '../../skipped.ts';
+import type { Terminal } from '../../terminal.ts';
+import { findPlan, readPlanOrStandalone, requirePlanFile } from '../plan-file.ts';
+import { findingTotals } from './lint.ts';
 
 /** Runs `quorate cert verify`. Exits with 1 if it finds errors. */
 export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<CommandResult> {

@@ -1,18 +1,18 @@
 import { ClusterError, type EtcdClient } from '#cluster';
-import { needsCaImport } from '../../../../artifacts/missing-ca.js';
-import { connectAs } from '../../../../members/client/client.js';
-import { type Plan, rootUserAndRole, usersOf } from '../../../../plan/plan.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { ConnectionOptions, Context } from '../../command.js';
-import { passwordVariable } from '../../given-secrets.js';
-import { refuseUnusedCredentials } from '../../unused-credentials.js';
-import { exampleUser } from '../next-lines.js';
-import { noteUnusedPlan } from '../other-kit.js';
-import { readPlan } from '../plan-file.js';
-import { openStore, parseEndpointsOption } from '../store-connection.js';
+import { needsCaImport } from '../../../../artifacts/missing-ca.ts';
+import { connectAs } from '../../../../members/client/client.ts';
+import { type Plan, rootUserAndRole, usersOf } from '../../../../plan/plan.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { ConnectionOptions, Context } from '../../command.ts';
+import { passwordVariable } from '../../given-secrets.ts';
+import { refuseUnusedCredentials } from '../../unused-credentials.ts';
+import { exampleUser } from '../next-lines.ts';
+import { noteUnusedPlan } from '../other-kit.ts';
+import { readPlan } from '../plan-file.ts';
+import { openStore, parseEndpointsOption } from '../store-connection.ts';
 
 type KvOptions = ConnectionOptions & Pick<Options<'kv get'>, 'as'>;
 

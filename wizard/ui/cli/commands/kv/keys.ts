@@ -9,15 +9,15 @@ import {
   revision,
   type WatchEvent,
 } from '#cluster';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { escapeInvisibleInJson } from '../../../../util/format.js';
-import { readAtMost } from '../../../../util/input.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context, Operands } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { withKvClient } from './connection.js';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { escapeInvisibleInJson } from '../../../../util/format.ts';
+import { readAtMost } from '../../../../util/input.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context, Operands } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { withKvClient } from './connection.ts';
 
 /** Runs `quorate kv get`. As in etcdctl, a key that does not exist is not an error. */
 export async function kvGetCommand(

@@ -1,24 +1,24 @@
 // Parses and checks a member's address from the command line.
 
 import { isIP } from 'node:net';
-import { findFreePorts, probePort } from '../../../../members/runtime/ports.js';
-import { isLoopback, isUnspecified, urlHost } from '../../../../plan/address.js';
-import { hasPeerNetwork, type Member, type NewMember, type Plan, peerHostOf } from '../../../../plan/plan.js';
-import { addressFields, publicAddress } from '../../../../plan/server-addresses.js';
-import { isLogin, parseServer } from '../../../../plan/server-list.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteValue } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
-import { parseMemberLine } from '../../prompts/member-line.js';
-import { canDeployOverSsh } from '../../prompts/offers.js';
+import { findFreePorts, probePort } from '../../../../members/runtime/ports.ts';
+import { isLoopback, isUnspecified, urlHost } from '../../../../plan/address.ts';
+import { hasPeerNetwork, type Member, type NewMember, type Plan, peerHostOf } from '../../../../plan/plan.ts';
+import { addressFields, publicAddress } from '../../../../plan/server-addresses.ts';
+import { isLogin, parseServer } from '../../../../plan/server-list.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteValue } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
+import { parseMemberLine } from '../../prompts/member-line.ts';
+import { canDeployOverSsh } from '../../prompts/offers.ts';
 
 /** Logs in to USER@HOST over SSH, and chooses the new member's address as the wizard does. */
 async function memberOnServer(context: Context, plan: Plan, name: string, login: string): Promise<NewMember> {
   if (!canDeployOverSsh(plan))
     throw usageError(`members with run: ${plan.cluster.run} have no SSH login`, 'give only the address');
-  const { surveyServers } = await import('../../../../members/runtime/ssh/survey.js');
+  const { surveyServers } = await import('../../../../members/runtime/ssh/survey.ts');
   const [server] = await surveyServers({ servers: [parseServer(login)], ssh: plan.cluster.ssh ?? {} }, context);
   if (server === undefined || server instanceof WizardError) throw server;
   const usesPublicAddresses = plan.members.every(({ listen }) => listen !== undefined);

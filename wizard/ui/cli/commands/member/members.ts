@@ -1,32 +1,32 @@
 import { formatHexId } from '#cluster';
-import { hostUpkeepSettings } from '../../../../members/runtime/host-upkeep.js';
-import { runtimeFor } from '../../../../members/runtime/runtimes.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.js';
-import { etcdVersionForNewHost } from '../../../../operations/deploy/installer-steps.js';
-import type { MembershipOptions } from '../../../../operations/members/add.js';
-import { addMember, deployMembershipChange, type JoinOutcome } from '../../../../operations/members/add.js';
-import { removeMember } from '../../../../operations/members/remove.js';
-import { mayRollBack } from '../../../../operations/recovery/recover.js';
-import { replaceMember } from '../../../../operations/recovery/replace-member.js';
-import { findTimerObstacles } from '../../../../operations/timer/renewal.js';
-import { applicationOf } from '../../../../plan/applications.js';
-import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Member, type Plan } from '../../../../plan/plan.js';
-import { memberNameRule } from '../../../../plan/rules.js';
-import { checkEach } from '../../../../util/errors/check-each.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { confirmChange } from '../../prompts/ask.js';
-import { canDeployOverSsh } from '../../prompts/offers.js';
-import { type CommandResult, printSummary, type Summary } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { kitRenewalHints, sendKitsHint } from '../kit-notes.js';
-import { readPlan, readWorkspace } from '../plan-file.js';
-import { printRecovery, sayRestoredState } from '../recovery-review.js';
-import { withClient } from '../store-connection.js';
+import { hostUpkeepSettings } from '../../../../members/runtime/host-upkeep.ts';
+import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.ts';
+import { etcdVersionForNewHost } from '../../../../operations/deploy/installer-steps.ts';
+import type { MembershipOptions } from '../../../../operations/members/add.ts';
+import { addMember, deployMembershipChange, type JoinOutcome } from '../../../../operations/members/add.ts';
+import { removeMember } from '../../../../operations/members/remove.ts';
+import { mayRollBack } from '../../../../operations/recovery/recover.ts';
+import { replaceMember } from '../../../../operations/recovery/replace-member.ts';
+import { findTimerObstacles } from '../../../../operations/timer/renewal.ts';
+import { applicationOf } from '../../../../plan/applications.ts';
+import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Member, type Plan } from '../../../../plan/plan.ts';
+import { memberNameRule } from '../../../../plan/rules.ts';
+import { checkEach } from '../../../../util/errors/check-each.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { type Options, parseReleaseOptions } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { confirmChange } from '../../prompts/ask.ts';
+import { canDeployOverSsh } from '../../prompts/offers.ts';
+import { type CommandResult, printSummary, type Summary } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { kitRenewalHints, sendKitsHint } from '../kit-notes.ts';
+import { readPlan, readWorkspace } from '../plan-file.ts';
+import { printRecovery, sayRestoredState } from '../recovery-review.ts';
+import { withClient } from '../store-connection.ts';
 import {
   chooseAddress,
   type NamedAddress,
@@ -36,7 +36,7 @@ import {
   readReplacement,
   refuseUsedAddress,
   withClusterAddresses,
-} from './address.js';
+} from './address.ts';
 
 /** `quorate member list` */
 export async function listMembersCommand(context: Context, given: Options<'member list'>): Promise<CommandResult> {

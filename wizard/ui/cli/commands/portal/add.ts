@@ -1,11 +1,11 @@
-import { noEdit } from '../../../../dir/plan-draft.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { addPortal, portalEdit } from '../../../../portal/placement.js';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { runGuarded } from '../../guard.js';
+import { noEdit } from '../../../../dir/plan-draft.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { addPortal, portalEdit } from '../../../../portal/placement.ts';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { runGuarded } from '../../guard.ts';
 
 /**
  * Writes the portal's files, and returns the plan. Adding the portal or changing its host edits the plan, so an

@@ -1,12 +1,12 @@
 import { currentUsername } from '#pki';
-import { adminLinkMinutes, createAdminLink } from '../../../../access/records/admin-links.js';
-import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../../access/records/synchronize.js';
-import { portalUrl } from '../../../../plan/plan.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { readPlan } from '../plan-file.js';
+import { adminLinkMinutes, createAdminLink } from '../../../../access/records/admin-links.ts';
+import { hasPortal, synchronizeHistory, withPortalRecords } from '../../../../access/records/synchronize.ts';
+import { portalUrl } from '../../../../plan/plan.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { readPlan } from '../plan-file.ts';
 
 export async function portalAdminCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;

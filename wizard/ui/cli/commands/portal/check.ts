@@ -1,10 +1,10 @@
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 import { readText, readTextIfPresent } from '#pki';
-import { rolesOfGroups } from '../../../../access/records/people.js';
-import { portalFiles, portalFolder, providerCaFile } from '../../../../dir/layout.js';
-import type { Plan, SignInSettings } from '../../../../plan/plan.js';
-import { portalUrl } from '../../../../plan/plan.js';
+import { rolesOfGroups } from '../../../../access/records/people.ts';
+import { portalFiles, portalFolder, providerCaFile } from '../../../../dir/layout.ts';
+import type { Plan, SignInSettings } from '../../../../plan/plan.ts';
+import { portalUrl } from '../../../../plan/plan.ts';
 import {
   callbackPath,
   checkStatePrefix,
@@ -14,15 +14,15 @@ import {
   noAccessError,
   type OidcAccount,
   userNameFromClaims,
-} from '../../../../portal/enrolment/sign-in/account.js';
-import { OidcProvider } from '../../../../portal/enrolment/sign-in/provider.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import { manualPath } from '../../../../version.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readPlan, withEditedPlan } from '../plan-file.js';
+} from '../../../../portal/enrolment/sign-in/account.ts';
+import { OidcProvider } from '../../../../portal/enrolment/sign-in/provider.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import { manualPath } from '../../../../version.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readPlan, withEditedPlan } from '../plan-file.ts';
 
 const waitMs = 10 * 60_000;
 

@@ -1,19 +1,19 @@
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import type { Device } from '../../../../access/records/devices.js';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { hasStoppedRenewing, renewalHintOf } from '../../../../certificates/inventory/devices.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { endCredentials } from '../../../../operations/credentials/end.js';
-import { type ExitCode, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { readPlan } from '../plan-file.js';
-import { concludeRevocation } from '../revocation.js';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import type { Device } from '../../../../access/records/devices.ts';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { hasStoppedRenewing, renewalHintOf } from '../../../../certificates/inventory/devices.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { endCredentials } from '../../../../operations/credentials/end.ts';
+import { type ExitCode, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readPlan } from '../plan-file.ts';
+import { concludeRevocation } from '../revocation.ts';
 
 const shortId = ({ id }: Device): string => id.slice(0, 8);
 const title = (device: Device): string =>

@@ -1,13 +1,13 @@
 // What `quorate invite` prints for one user.
 
-import type { UserAccess } from '../../../../access/resulting.js';
-import { currentTransport } from '../../../../members/client/transport.js';
-import type { PortalEndpoint } from '../../../../operations/portal/contact.js';
-import { hostOfUrl, httpsPortOf, isLoopback } from '../../../../plan/address.js';
-import { printSummary } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { accessFact } from '../resulting-access.js';
-import { formatGrantExpiry } from '../until.js';
+import type { UserAccess } from '../../../../access/resulting.ts';
+import { currentTransport } from '../../../../members/client/transport.ts';
+import type { PortalEndpoint } from '../../../../operations/portal/contact.ts';
+import { hostOfUrl, httpsPortOf, isLoopback } from '../../../../plan/address.ts';
+import { printSummary } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { accessFact } from '../resulting-access.ts';
+import { formatGrantExpiry } from '../until.ts';
 
 interface Invitation {
   readonly name: string;

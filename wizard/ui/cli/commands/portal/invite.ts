@@ -1,33 +1,33 @@
 import { strict as assert } from 'node:assert';
 import { join } from 'node:path';
-import { reportDifference } from '../../../../access/difference.js';
-import { toCsv } from '../../../../access/history/csv.js';
-import { isPortalRunning } from '../../../../access/records/synchronize.js';
-import { describeRole, resultingAccess, type UserAccess } from '../../../../access/resulting.js';
-import { portalFolder } from '../../../../dir/layout.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import { startPortalHint } from '../../../../operations/health/services.js';
-import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../../operations/portal/contact.js';
-import { joinCommandLine } from '../../../../operations/portal/script.js';
-import { givesAccess, type Invitee } from '../../../../operations/users/invitees.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { formatExactEndDate } from '../../../../plan/until.js';
+import { reportDifference } from '../../../../access/difference.ts';
+import { toCsv } from '../../../../access/history/csv.ts';
+import { isPortalRunning } from '../../../../access/records/synchronize.ts';
+import { describeRole, resultingAccess, type UserAccess } from '../../../../access/resulting.ts';
+import { portalFolder } from '../../../../dir/layout.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { startPortalHint } from '../../../../operations/health/services.ts';
+import { type PortalEndpoint, portalLink, readPortalEndpoint } from '../../../../operations/portal/contact.ts';
+import { joinCommandLine } from '../../../../operations/portal/script.ts';
+import { givesAccess, type Invitee } from '../../../../operations/users/invitees.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { formatExactEndDate } from '../../../../plan/until.ts';
 import {
   type CreatedInvitation,
   type Invitations,
   invite as inviteUsers,
   parseLinkLifetime,
-} from '../../../../portal/invite.js';
-import { command, renderHint } from '../../../../util/errors/hints.js';
-import { pluralize, quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { type CommandResult, printSummary } from '../../result.js';
-import { changesOfExistingUsers, shorteningPrompt } from '../resulting-access.js';
-import { withdrawInvitations } from './decisions.js';
-import { explainReach, printInvitation } from './invitation-text.js';
-import { chooseInvitees } from './invitees.js';
-import { checkReach } from './reach.js';
+} from '../../../../portal/invite.ts';
+import { command, renderHint } from '../../../../util/errors/hints.ts';
+import { pluralize, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { type CommandResult, printSummary } from '../../result.ts';
+import { changesOfExistingUsers, shorteningPrompt } from '../resulting-access.ts';
+import { withdrawInvitations } from './decisions.ts';
+import { explainReach, printInvitation } from './invitation-text.ts';
+import { chooseInvitees } from './invitees.ts';
+import { checkReach } from './reach.ts';
 
 /** Builds the link, code and other details to send to each user. This is also the command's JSON output. */
 const linksOf = (contact: PortalEndpoint, { invited, ends }: Invitations, approve: boolean) =>
@@ -73,7 +73,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   const invitees = await chooseInvitees(context, given, isGuided);
   if (given.json !== true) await checkReach(context, invitees, { isGuided, isList: given.from !== undefined });
   const { plan: before } = await reopenWorkspace(context);
-  const guide = isGuided ? await import('./offer.js') : undefined;
+  const guide = isGuided ? await import('./offer.ts') : undefined;
   const placement = before.portal === undefined ? await guide?.placeNewPortal(before, dir) : undefined;
   const approve = given.approve === true;
   terminal.holdMessages();

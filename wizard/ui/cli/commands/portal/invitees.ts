@@ -1,25 +1,25 @@
 // Determines which users `quorate invite` invites, and with which roles.
 
 import { pathExists } from '#pki';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.js';
-import type { Invitee } from '../../../../operations/users/invitees.js';
-import { type Plan, usersOf } from '../../../../plan/plan.js';
-import { userNameRule } from '../../../../plan/rules.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteValue } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import { portalCommands } from '../../catalogue/portal.js';
-import type { Context } from '../../command.js';
-import { type Answers, backAnswer, textAnswer } from '../../prompts/question.js';
-import { findMisreadArgument } from '../../suggestions/command-words.js';
-import { requirePlanFile } from '../plan-file.js';
-import { parsePrefixOptions } from '../role/permissions.js';
-import { noEndDate, parseUntilOption } from '../until.js';
-import { readUserList } from './user-list.js';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.ts';
+import type { Invitee } from '../../../../operations/users/invitees.ts';
+import { type Plan, usersOf } from '../../../../plan/plan.ts';
+import { userNameRule } from '../../../../plan/rules.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteValue } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import { portalCommands } from '../../catalogue/portal.ts';
+import type { Context } from '../../command.ts';
+import { type Answers, backAnswer, textAnswer } from '../../prompts/question.ts';
+import { findMisreadArgument } from '../../suggestions/command-words.ts';
+import { requirePlanFile } from '../plan-file.ts';
+import { parsePrefixOptions } from '../role/permissions.ts';
+import { noEndDate, parseUntilOption } from '../until.ts';
+import { readUserList } from './user-list.ts';
 
 async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<boolean> {
   if (usersOf(plan).some((user) => user.name === name)) return true;
@@ -28,9 +28,9 @@ async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<
 
 /** Prompts for the new user's name and access, and returns them as options of `invite`. */
 async function askForOptions({ terminal }: Context, plan: Plan, given: Options<'invite'>): Promise<Options<'invite'>> {
-  const { askForCommands } = await import('../../prompts/dialogue.js');
-  const { withForm } = await import('../../prompts/form.js');
-  const { invitationDialogue, invitationOptions } = await import('../../prompts/user-dialogues.js');
+  const { askForCommands } = await import('../../prompts/dialogue.ts');
+  const { withForm } = await import('../../prompts/form.ts');
+  const { invitationDialogue, invitationOptions } = await import('../../prompts/user-dialogues.ts');
   const { name, until, ...others } = given;
   const dialogue = invitationDialogue(plan);
   const typed = [...(given.for === undefined ? [] : ['--for', given.for]), ...(given.approve ? ['--approve'] : [])];

@@ -1,9 +1,9 @@
 import { hostname } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathExists } from '#pki';
-import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../../operations/portal/contact.js';
-import { maxTypedCodes } from '../../../../operations/portal/script.js';
-import { findKit, installKitKey } from '../../../../operations/users/kit-folder.js';
+import { type PortalAddress, parseInvitationLink, parsePortalAddress } from '../../../../operations/portal/contact.ts';
+import { maxTypedCodes } from '../../../../operations/portal/script.ts';
+import { findKit, installKitKey } from '../../../../operations/users/kit-folder.ts';
 import {
   chooseKitFolder,
   confirmJoinedKit,
@@ -11,16 +11,16 @@ import {
   joinAsJob,
   joinCluster,
   submitInvitationCode,
-} from '../../../../portal/client/join.js';
-import { signIn } from '../../../../portal/client/sign-in.js';
-import type { EnrolmentOffer } from '../../../../portal/enrolment/enrolment.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import { command, withoutCaller } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readSecret } from '../../secret-input.js';
+} from '../../../../portal/client/join.ts';
+import { signIn } from '../../../../portal/client/sign-in.ts';
+import type { EnrolmentOffer } from '../../../../portal/enrolment/enrolment.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import { command, withoutCaller } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readSecret } from '../../secret-input.ts';
 import {
   explainMissingClient,
   explainRenewal,
@@ -28,7 +28,7 @@ import {
   offerRenewal,
   testConnection,
   warnOfMissingTools,
-} from './joined.js';
+} from './joined.ts';
 
 /** The clock skew at which `join` warns. Certificates are backdated by this much to tolerate smaller differences. */
 const maxClockMinutes = 5;

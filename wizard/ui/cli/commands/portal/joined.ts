@@ -3,15 +3,15 @@
 import { EtcdClient } from '#cluster';
 import { readClientFiles } from '#pki';
 import { etcdctlSources, loadKitLine, renewKitLine } from '#templates';
-import { findSignInProblem } from '../../../../access/try-kit.js';
-import { findKit } from '../../../../operations/users/kit-folder.js';
-import { scheduleRenewal } from '../../../../portal/client/schedule.js';
-import type { JoinedKit } from '../../../../portal/enrolment/enrolment.js';
-import { command, withoutCaller } from '../../../../util/errors/hints.js';
-import { findInPath } from '../../../../util/find-in-path.js';
-import type { Context } from '../../command.js';
-import { confirm } from '../../prompts/ask.js';
-import type { Terminal } from '../../terminal.js';
+import { findSignInProblem } from '../../../../access/try-kit.ts';
+import { findKit } from '../../../../operations/users/kit-folder.ts';
+import { scheduleRenewal } from '../../../../portal/client/schedule.ts';
+import type { JoinedKit } from '../../../../portal/enrolment/enrolment.ts';
+import { command, withoutCaller } from '../../../../util/errors/hints.ts';
+import { findInPath } from '../../../../util/find-in-path.ts';
+import type { Context } from '../../command.ts';
+import { confirm } from '../../prompts/ask.ts';
+import type { Terminal } from '../../terminal.ts';
 
 const isWindows = process.platform === 'win32';
 const shell = isWindows ? 'powershell' : 'sh';

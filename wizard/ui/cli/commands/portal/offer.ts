@@ -1,18 +1,18 @@
 // Offers to set up and start a portal, for commands that need one.
 
-import { isPortalRunning } from '../../../../access/records/synchronize.js';
-import { probePort } from '../../../../members/runtime/ports.js';
-import { runtimeFor } from '../../../../members/runtime/runtimes.js';
-import { resolveHost } from '../../../../members/runtime/ssh/survey.js';
-import { isOwnHost } from '../../../../members/runtime/ssh/this-machine.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { startPortal } from '../../../../operations/portal/start.js';
-import type { Plan, PortalSettings } from '../../../../plan/plan.js';
-import { portalUrl } from '../../../../plan/plan.js';
-import { canRunPortal } from '../../../../plan/portal-check.js';
-import { defaultPortal } from '../../../../plan/values.js';
-import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../../portal/placement.js';
-import type { Context } from '../../command.js';
+import { isPortalRunning } from '../../../../access/records/synchronize.ts';
+import { probePort } from '../../../../members/runtime/ports.ts';
+import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
+import { resolveHost } from '../../../../members/runtime/ssh/survey.ts';
+import { isOwnHost } from '../../../../members/runtime/ssh/this-machine.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { startPortal } from '../../../../operations/portal/start.ts';
+import type { Plan, PortalSettings } from '../../../../plan/plan.ts';
+import { portalUrl } from '../../../../plan/plan.ts';
+import { canRunPortal } from '../../../../plan/portal-check.ts';
+import { defaultPortal } from '../../../../plan/values.ts';
+import { awaitsTakeover, ownPortalHost, type PortalPlacement } from '../../../../portal/placement.ts';
+import type { Context } from '../../command.ts';
 
 const portsTried = 20;
 

@@ -1,15 +1,15 @@
 import { join } from 'node:path';
-import { journalFolderIn } from '../../../../access/records/journal.js';
-import { portalFolder } from '../../../../dir/layout.js';
-import { portalPlacementAdvice } from '../../../../operations/portal/placement.js';
-import type { Plan } from '../../../../plan/plan.js';
-import { Portal } from '../../../../portal/server/portal.js';
-import { servePortal } from '../../../../portal/server/server.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { abortOnSignals, untilAborted } from '../end-signal.js';
+import { journalFolderIn } from '../../../../access/records/journal.ts';
+import { portalFolder } from '../../../../dir/layout.ts';
+import { portalPlacementAdvice } from '../../../../operations/portal/placement.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import { Portal } from '../../../../portal/server/portal.ts';
+import { servePortal } from '../../../../portal/server/server.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { abortOnSignals, untilAborted } from '../end-signal.ts';
 
 /** Runs `quorate portal`, which serves until it receives a signal unless `--detach` or `--prepare` is given. */
 export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
@@ -40,9 +40,9 @@ export async function runPortalCommand(context: Context, given: Options<'portal'
 
 /** Creates the portal's files. */
 async function prepare(context: Context, given: Options<'portal'>): Promise<{ plan: Plan; isMisplaced: boolean }> {
-  const { requirePlanFile } = await import('../plan-file.js');
+  const { requirePlanFile } = await import('../plan-file.ts');
   await requirePlanFile(context);
-  const { addPortalGuarded } = await import('./add.js');
+  const { addPortalGuarded } = await import('./add.ts');
   const plan = await addPortalGuarded(context, given);
   const advice = given.prepare === true ? undefined : await portalPlacementAdvice(plan);
   if (advice !== undefined) context.terminal.warn(advice);
@@ -55,8 +55,8 @@ async function detach(context: Context, given: Options<'portal'>): Promise<void>
   const { plan } = await prepare(context, given);
   if (plan.portal === undefined || plan.portal.member !== undefined)
     throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
-  const { openWorkspace } = await import('../../../../members/workspace.js');
-  const { startPortal } = await import('../../../../operations/portal/start.js');
+  const { openWorkspace } = await import('../../../../members/workspace.ts');
+  const { startPortal } = await import('../../../../operations/portal/start.ts');
   await startPortal(openWorkspace(context, plan), plan.portal);
   context.terminal.next('to stop it, and any members on this machine', command('down'));
 }

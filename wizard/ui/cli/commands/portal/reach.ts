@@ -1,26 +1,26 @@
 // Checks that other machines can reach the cluster before an invitation is created.
 
-import { withPendingEdits } from '../../../../dir/plan-store.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import type { Invitee } from '../../../../operations/users/invitees.js';
-import { isLoopback } from '../../../../plan/address.js';
-import { planInvitations } from '../../../../portal/invite.js';
-import { command } from '../../../../util/errors/hints.js';
-import { detectHostAddress } from '../../../../util/host-address.js';
-import type { Context } from '../../command.js';
-import { runsLocally } from '../../prompts/offers.js';
-import { printResult } from '../../result.js';
+import { withPendingEdits } from '../../../../dir/plan-store.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import type { Invitee } from '../../../../operations/users/invitees.ts';
+import { isLoopback } from '../../../../plan/address.ts';
+import { planInvitations } from '../../../../portal/invite.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { detectHostAddress } from '../../../../util/host-address.ts';
+import type { Context } from '../../command.ts';
+import { runsLocally } from '../../prompts/offers.ts';
+import { printResult } from '../../result.ts';
 
 /**
  * Makes the members and the portal listen at this address. The user has agreed only to that, so if other changes are
  * pending, `apply` lists them and asks.
  */
 async function listenAt(context: Context, listen: string): Promise<void> {
-  const { applyChanges, planApply } = await import('../../../../operations/apply/apply.js');
-  const { readApplyTarget } = await import('../apply-edits.js');
+  const { applyChanges, planApply } = await import('../../../../operations/apply/apply.ts');
+  const { readApplyTarget } = await import('../apply-edits.ts');
   const { changes } = await planApply(await reopenWorkspace(await withPendingEdits(context)));
   if (changes.some(({ kind }) => kind !== 'portal')) {
-    await printResult(context.terminal, {}, await (await import('../apply.js')).applyCommand(context, { listen }));
+    await printResult(context.terminal, {}, await (await import('../apply.ts')).applyCommand(context, { listen }));
     return;
   }
   const { workspace, savedText } = await readApplyTarget(context, { listen });

@@ -1,19 +1,19 @@
 // Reads the file of `invite --from` and `user add --from`.
 
 import { resolve } from 'node:path';
-import { readRoster } from '../../../../access/records/roster.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import type { Invitee } from '../../../../operations/users/invitees.js';
-import { rootUserAndRole, usersOf } from '../../../../plan/plan.js';
-import { parseDuration } from '../../../../plan/until.js';
-import { readInvitees } from '../../../../portal/invitees-csv.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { requirePlanFile } from '../plan-file.js';
-import { parsePrefixOptions } from '../role/permissions.js';
-import { noEndDate, parseUntilOption } from '../until.js';
+import { readRoster } from '../../../../access/records/roster.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import type { Invitee } from '../../../../operations/users/invitees.ts';
+import { rootUserAndRole, usersOf } from '../../../../plan/plan.ts';
+import { parseDuration } from '../../../../plan/until.ts';
+import { readInvitees } from '../../../../portal/invitees-csv.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { requirePlanFile } from '../plan-file.ts';
+import { parsePrefixOptions } from '../role/permissions.ts';
+import { noEndDate, parseUntilOption } from '../until.ts';
 
 /** Returns the rows. `--role` and `--until` fill their empty cells. */
 export async function readUserList(

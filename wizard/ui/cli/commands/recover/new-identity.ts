@@ -1,10 +1,10 @@
 // The edits of the plan that only a restore puts into effect.
 
-import { withUsableEdits } from '../../../../dir/plan-store.js';
-import { wantedEtcdVersion } from '../../../../operations/apply/member-phase/running-version.js';
-import type { Plan } from '../../../../plan/plan.js';
-import type { Context } from '../../command.js';
-import { readPlan } from '../plan-file.js';
+import { withUsableEdits } from '../../../../dir/plan-store.ts';
+import { wantedEtcdVersion } from '../../../../operations/apply/member-phase/running-version.ts';
+import type { Plan } from '../../../../plan/plan.ts';
+import type { Context } from '../../command.ts';
+import { readPlan } from '../plan-file.ts';
 
 const isOldestEtcd = (plan: Plan): boolean => wantedEtcdVersion(plan)?.startsWith('3.4.') === true;
 

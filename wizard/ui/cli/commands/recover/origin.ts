@@ -1,12 +1,12 @@
 // Keeps every kind of restore from using another cluster's snapshot by mistake.
 
-import type { SnapshotOrigin } from '../../../../access/desired/restored.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { findOrigin, mayHaveKeys } from '../../../../operations/recovery/snapshot-origin.js';
-import { WizardError } from '../../../../util/errors/errors.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { confirmChange } from '../../prompts/ask.js';
+import type { SnapshotOrigin } from '../../../../access/desired/restored.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { findOrigin, mayHaveKeys } from '../../../../operations/recovery/snapshot-origin.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { confirmChange } from '../../prompts/ask.ts';
 
 type Given = Pick<Options<'snapshot restore'>, 'yes' | 'otherCluster' | 'keepUsers' | 'prefix'>;
 

@@ -1,41 +1,41 @@
 import { ClusterError } from '#cluster';
-import { findLostInvitations } from '../../../../access/records/administration.js';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { waitOptions } from '../../../../dir/session.js';
-import { verifyWrites } from '../../../../members/client/verify-writes.js';
-import { describeLowDisk, lowDiskBytes } from '../../../../members/runtime/host-disks.js';
-import { runtimeFor } from '../../../../members/runtime/runtimes.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.js';
-import { printPendingHostChanges, uploadCertificates } from '../../../../operations/deliver-certificates.js';
-import { resumePortal } from '../../../../operations/portal/start.js';
-import { chooseBackup, removeBackupCopies } from '../../../../operations/recovery/backup.js';
+import { findLostInvitations } from '../../../../access/records/administration.ts';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { waitOptions } from '../../../../dir/session.ts';
+import { verifyWrites } from '../../../../members/client/verify-writes.ts';
+import { describeLowDisk, lowDiskBytes } from '../../../../members/runtime/host-disks.ts';
+import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.ts';
+import { printPendingHostChanges, uploadCertificates } from '../../../../operations/deliver-certificates.ts';
+import { resumePortal } from '../../../../operations/portal/start.ts';
+import { chooseBackup, removeBackupCopies } from '../../../../operations/recovery/backup.ts';
 import {
   type PlannedRecovery,
   type RecoveryRequest,
   recoverCluster,
   replacesData,
-} from '../../../../operations/recovery/recover.js';
-import { restoreByHandSteps } from '../../../../operations/recovery/unmanaged.js';
-import type { RestoreResult } from '../../../../operations/restore/restore.js';
-import { clientUrl, type Plan } from '../../../../plan/plan.js';
-import { exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatNames } from '../../../../util/format.js';
-import { type Options, parseReleaseOptions } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { type CommandResult, printSummary, type Summary } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.js';
-import { refuseOnHost } from '../on-host.js';
-import { readPlan, readWorkspace } from '../plan-file.js';
-import { printRecovery, sayRestoredState, suggestUndo, warnOfStaleTokens } from '../recovery-review.js';
-import { withNewIdentity } from './new-identity.js';
-import { acceptOrigin } from './origin.js';
-import { readReplacements } from './replacements.js';
-import { parseRestoreChoices, readIdentityOption } from './restore-options.js';
+} from '../../../../operations/recovery/recover.ts';
+import { restoreByHandSteps } from '../../../../operations/recovery/unmanaged.ts';
+import type { RestoreResult } from '../../../../operations/restore/restore.ts';
+import { clientUrl, type Plan } from '../../../../plan/plan.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatNames } from '../../../../util/format.ts';
+import { type Options, parseReleaseOptions } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { type CommandResult, printSummary, type Summary } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.ts';
+import { refuseOnHost } from '../on-host.ts';
+import { readPlan, readWorkspace } from '../plan-file.ts';
+import { printRecovery, sayRestoredState, suggestUndo, warnOfStaleTokens } from '../recovery-review.ts';
+import { withNewIdentity } from './new-identity.ts';
+import { acceptOrigin } from './origin.ts';
+import { readReplacements } from './replacements.ts';
+import { parseRestoreChoices, readIdentityOption } from './restore-options.ts';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
 export async function recoverCommand(session: Context, given: Options<'recover'>): Promise<CommandResult> {

@@ -2,15 +2,15 @@
 
 import { join } from 'node:path';
 import { listFolder } from '#pki';
-import { membersFolder } from '../../../../dir/layout.js';
-import { selectMembersByName } from '../../../../operations/deploy/deploy.js';
-import { membersAwaitingRebuild } from '../../../../operations/migrations/rebuild-record.js';
-import type { MemberReplacements } from '../../../../operations/recovery/plan-changes.js';
-import { clientUrl, type Member, type Plan, peerUrl } from '../../../../plan/plan.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readReplacement, refuseUsedAddress, splitNamedAddress } from '../member/address.js';
+import { membersFolder } from '../../../../dir/layout.ts';
+import { selectMembersByName } from '../../../../operations/deploy/deploy.ts';
+import { membersAwaitingRebuild } from '../../../../operations/migrations/rebuild-record.ts';
+import type { MemberReplacements } from '../../../../operations/recovery/plan-changes.ts';
+import { clientUrl, type Member, type Plan, peerUrl } from '../../../../plan/plan.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readReplacement, refuseUsedAddress, splitNamedAddress } from '../member/address.ts';
 
 /**
  * Filters out members that are already dropped: absent from the plan, with retired keys. This lets the user repeat an

@@ -1,11 +1,11 @@
 // Reads the options that `snapshot restore` and `recover` share.
 
 import { resolve } from 'node:path';
-import { type AgeIdentity, readIdentity } from '../../../../members/packaging/age.js';
-import type { RestoreChoices } from '../../../../operations/restore/restore.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { restoreOptions } from '../../command.js';
-import type { OptionValues } from '../../option-types.js';
+import { type AgeIdentity, readIdentity } from '../../../../members/packaging/age.ts';
+import type { RestoreChoices } from '../../../../operations/restore/restore.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { restoreOptions } from '../../command.ts';
+import type { OptionValues } from '../../option-types.ts';
 
 type Given = OptionValues<keyof typeof restoreOptions>;
 

@@ -1,11 +1,11 @@
 import { quoteShellIfNeeded } from '#templates';
-import { findDoubtfulPrefixes } from '../../../../operations/users/prefixes.js';
-import type { PlanPermission } from '../../../../plan/permissions.js';
-import type { Access } from '../../../../plan/plan.js';
-import { accessTypes } from '../../../../plan/values.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteValue } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
+import { findDoubtfulPrefixes } from '../../../../operations/users/prefixes.ts';
+import type { PlanPermission } from '../../../../plan/permissions.ts';
+import type { Access } from '../../../../plan/plan.ts';
+import { accessTypes } from '../../../../plan/values.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteValue } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
 
 /** Parses `--read`, `--write` and `--readwrite`. Rejects wildcards and line breaks, and warns of other mistakes. */
 export function parsePrefixOptions(

@@ -1,32 +1,32 @@
-import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
-import { readLiveAccess } from '../../../../access/drift.js';
-import { formatPermissions } from '../../../../access/format-keys.js';
-import { probeMembers } from '../../../../access/probes/members.js';
-import { rolePermissionsProbe } from '../../../../access/probes/users.js';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { effectiveRolePermissions, holdersByRole, toUsersAndRoles } from '../../../../access/users-and-roles.js';
+import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.ts';
+import { readLiveAccess } from '../../../../access/drift.ts';
+import { formatPermissions } from '../../../../access/format-keys.ts';
+import { probeMembers } from '../../../../access/probes/members.ts';
+import { rolePermissionsProbe } from '../../../../access/probes/users.ts';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { effectiveRolePermissions, holdersByRole, toUsersAndRoles } from '../../../../access/users-and-roles.ts';
 import {
   arePermissionsEqual,
   type EffectivePermissions,
   intersectPermissions,
-} from '../../../../members/client/permissions.js';
-import { openWorkspace, type Workspace } from '../../../../members/workspace.js';
-import { requireVerifiedEnd } from '../../../../operations/credentials/unverified.js';
-import { requireInStore, type WrittenDecision } from '../../../../operations/users/commit.js';
-import { rightsIn } from '../../../../operations/users/prefixes.js';
-import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../../operations/users/roles.js';
-import type { PlanPermission } from '../../../../plan/permissions.js';
-import { isFilesOnly, type Role, rootUserAndRole } from '../../../../plan/plan.js';
-import { rolePresets } from '../../../../plan/presets.js';
-import { command } from '../../../../util/errors/hints.js';
-import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../../util/errors/usage.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult, Summary } from '../../result.js';
-import { readPlan, readWorkspace } from '../plan-file.js';
-import { hasChanged, summaryWithoutChange } from '../resulting-access.js';
-import { parsePrefixOptions } from './permissions.js';
+} from '../../../../members/client/permissions.ts';
+import { openWorkspace, type Workspace } from '../../../../members/workspace.ts';
+import { requireVerifiedEnd } from '../../../../operations/credentials/unverified.ts';
+import { requireInStore, type WrittenDecision } from '../../../../operations/users/commit.ts';
+import { rightsIn } from '../../../../operations/users/prefixes.ts';
+import { addRole, grantPermissions, removeRole, revokePermissions } from '../../../../operations/users/roles.ts';
+import type { PlanPermission } from '../../../../plan/permissions.ts';
+import { isFilesOnly, type Role, rootUserAndRole } from '../../../../plan/plan.ts';
+import { rolePresets } from '../../../../plan/presets.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { unknownChoiceFinding, usageError, usageErrorFromFindings } from '../../../../util/errors/usage.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult, Summary } from '../../result.ts';
+import { readPlan, readWorkspace } from '../plan-file.ts';
+import { hasChanged, summaryWithoutChange } from '../resulting-access.ts';
+import { parsePrefixOptions } from './permissions.ts';
 
 /** Builds a role from its name, `--preset` and the prefix options. Fails if they give no permission. */
 function roleFrom(context: Context, given: Options<'role add' | 'role grant' | 'role revoke'>): Role {

@@ -1,18 +1,18 @@
 import { basename } from 'node:path';
-import { backupFolder } from '../../../../members/client/backup-files.js';
-import { openWorkspace } from '../../../../members/workspace.js';
+import { backupFolder } from '../../../../members/client/backup-files.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
 import {
   describeLocalBackups,
   latestFirst,
   listHostBackups,
-} from '../../../../operations/recovery/backup-locations.js';
-import type { ExitCode } from '../../../../util/errors/errors.js';
-import { exitCodes } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { formatFileSize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readPlan } from '../plan-file.js';
+} from '../../../../operations/recovery/backup-locations.ts';
+import type { ExitCode } from '../../../../util/errors/errors.ts';
+import { exitCodes } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { formatFileSize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readPlan } from '../plan-file.ts';
 
 export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {
   const { terminal, dir } = context;

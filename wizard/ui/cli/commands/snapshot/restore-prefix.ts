@@ -1,20 +1,20 @@
 // Implements `quorate snapshot restore FILE --prefix P`, which restores missing keys into the running store.
 
 import { basename, resolve } from 'node:path';
-import { withRootClient } from '../../../../members/client/client.js';
-import { openWorkspace } from '../../../../members/workspace.js';
-import type { KeyRestorePlan, KeyRestoreRequest } from '../../../../operations/recovery/missing-keys.js';
-import { planKeyRestore, restoreKeys } from '../../../../operations/recovery/missing-keys.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { beginWork } from '../../../../util/errors/work.js';
-import { pluralize, quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { printSummary } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { requireConfirmation } from '../confirm.js';
-import { readPlan } from '../plan-file.js';
-import { acceptOrigin } from '../recover/origin.js';
+import { withRootClient } from '../../../../members/client/client.ts';
+import { openWorkspace } from '../../../../members/workspace.ts';
+import type { KeyRestorePlan, KeyRestoreRequest } from '../../../../operations/recovery/missing-keys.ts';
+import { planKeyRestore, restoreKeys } from '../../../../operations/recovery/missing-keys.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { beginWork } from '../../../../util/errors/work.ts';
+import { pluralize, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { printSummary } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readPlan } from '../plan-file.ts';
+import { acceptOrigin } from '../recover/origin.ts';
 
 const wholeStoreOptions = [
   'bumpRevision',

@@ -2,40 +2,40 @@ import { stat } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { formatHexId } from '#cluster';
 import { readMemberDataConfig, type SnapshotRestoreResult, snapshotStatus } from '#cluster/snapshots';
-import { dataFolder } from '../../../../dir/layout.js';
-import { recordApplied } from '../../../../dir/record-write.js';
-import { snapshotTime } from '../../../../members/client/snapshot-save.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { plainName } from '../../../../operations/recovery/backup-contents.js';
-import { backupName } from '../../../../operations/recovery/backup-locations.js';
+import { dataFolder } from '../../../../dir/layout.ts';
+import { recordApplied } from '../../../../dir/record-write.ts';
+import { snapshotTime } from '../../../../members/client/snapshot-save.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { plainName } from '../../../../operations/recovery/backup-contents.ts';
+import { backupName } from '../../../../operations/recovery/backup-locations.ts';
 import {
   replacementTargets,
   restoreCluster,
   withPlainSnapshot,
-} from '../../../../operations/recovery/restore-snapshot.js';
+} from '../../../../operations/recovery/restore-snapshot.ts';
 import {
   type ClusterRestoreOptions,
   type RestoreLayout,
   type RestoreOptions,
   type RestoreResult,
   restoreMember,
-} from '../../../../operations/restore/restore.js';
-import type { EngineName } from '../../../../plan/plan.js';
-import { engineNames } from '../../../../plan/values.js';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatTimestamp, pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { Fact } from '../../layout.js';
-import { printResult, printSummary } from '../../result.js';
-import type { Terminal } from '../../terminal.js';
-import { requireConfirmation } from '../confirm.js';
-import { findPlan, readWorkspace } from '../plan-file.js';
-import { withNewIdentity } from '../recover/new-identity.js';
-import { acceptOrigin } from '../recover/origin.js';
-import { parseRestoreChoices, readIdentityOption } from '../recover/restore-options.js';
+} from '../../../../operations/restore/restore.ts';
+import type { EngineName } from '../../../../plan/plan.ts';
+import { engineNames } from '../../../../plan/values.ts';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatTimestamp, pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { Fact } from '../../layout.ts';
+import { printResult, printSummary } from '../../result.ts';
+import type { Terminal } from '../../terminal.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { findPlan, readWorkspace } from '../plan-file.ts';
+import { withNewIdentity } from '../recover/new-identity.ts';
+import { acceptOrigin } from '../recover/origin.ts';
+import { parseRestoreChoices, readIdentityOption } from '../recover/restore-options.ts';
 import {
   isOnlyRestore,
   printRecovery,
@@ -43,8 +43,8 @@ import {
   sayRestoredState,
   suggestUndo,
   warnOfStaleTokens,
-} from '../recovery-review.js';
-import { restorePrefix } from './restore-prefix.js';
+} from '../recovery-review.ts';
+import { restorePrefix } from './restore-prefix.ts';
 
 export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
   const { terminal, signal } = context;
@@ -127,7 +127,7 @@ async function restorePlannedMembers(
   if (next === 'start') terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
   suggestUndo(terminal, given, restored);
   if (next === 'start') return;
-  const result = await (await import('../deploy.js')).deployCommand(session, {
+  const result = await (await import('../deploy.ts')).deployCommand(session, {
     restore: true,
     yes: given.yes,
     etcd: given.etcd,
@@ -153,7 +153,7 @@ async function replaceData(
 ): Promise<void> {
   const { terminal, signal } = context;
   const { plan } = workspace;
-  const { recoverWithReview } = await import('../recover/recover.js');
+  const { recoverWithReview } = await import('../recover/recover.ts');
   const targets = replacementTargets(workspace);
   const status = await snapshotStatus(options.file, { signal });
   const name = backupName(plan, given.file);

@@ -1,24 +1,24 @@
 import { resolve } from 'node:path';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import { addUsers, verifyAddedUsers } from '../../../../operations/users/add.js';
-import type { ExitCode } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { formatNames } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readPasswordOfNewUser } from '../../given-password.js';
-import { printResult } from '../../result.js';
-import { shorteningPrompt } from '../resulting-access.js';
-import { addedJson, summarizeAdded } from './added.js';
-import { kitPathsOf, type Packs, packKits, requireNewFiles, sayPassphrases, suggestHandOut } from './hand-out.js';
-import { parseRequest, refuseMixedOptions } from './requested-access.js';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { addUsers, verifyAddedUsers } from '../../../../operations/users/add.ts';
+import type { ExitCode } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { formatNames } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readPasswordOfNewUser } from '../../given-password.ts';
+import { printResult } from '../../result.ts';
+import { shorteningPrompt } from '../resulting-access.ts';
+import { addedJson, summarizeAdded } from './added.ts';
+import { kitPathsOf, type Packs, packKits, requireNewFiles, sayPassphrases, suggestHandOut } from './hand-out.ts';
+import { parseRequest, refuseMixedOptions } from './requested-access.ts';
 
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<ExitCode> {
   const { terminal } = context;
   refuseMixedOptions(given);
   if (given.csr !== undefined) {
-    const { approveFile } = await import('./approve.js');
+    const { approveFile } = await import('./approve.ts');
     return printResult(terminal, given, await approveFile(context, { ...given, file: given.csr }));
   }
   const { names, request, skipped, onlyPacks } = await parseRequest(context, given);

@@ -3,23 +3,23 @@
 import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readCertificate } from '#pki';
-import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
-import type { Verification } from '../../../../access/probes/verification.js';
-import { describeRole, resultingAccess, type UserAccess } from '../../../../access/resulting.js';
-import { applicationFiles } from '../../../../artifacts/application-kit.js';
-import { isLimited } from '../../../../artifacts/withheld-kits.js';
-import { kitFiles, kitFolder } from '../../../../dir/layout.js';
-import { describeCertificatesOutsideKit } from '../../../../operations/credentials/certificates.js';
-import { type AddedUser, type AddedUsers, notInStoreHint } from '../../../../operations/users/add.js';
-import { hasApplication, programName } from '../../../../plan/applications.js';
-import type { User } from '../../../../plan/plan.js';
-import { command } from '../../../../util/errors/hints.js';
-import { formatNames } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
-import type { Fact } from '../../layout.js';
-import type { Summary } from '../../result.js';
-import { accessFact, changesOfExistingUsers, hasChanged } from '../resulting-access.js';
-import { formatGrantExpiry } from '../until.js';
+import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.ts';
+import type { Verification } from '../../../../access/probes/verification.ts';
+import { describeRole, resultingAccess, type UserAccess } from '../../../../access/resulting.ts';
+import { applicationFiles } from '../../../../artifacts/application-kit.ts';
+import { isLimited } from '../../../../artifacts/withheld-kits.ts';
+import { kitFiles, kitFolder } from '../../../../dir/layout.ts';
+import { describeCertificatesOutsideKit } from '../../../../operations/credentials/certificates.ts';
+import { type AddedUser, type AddedUsers, notInStoreHint } from '../../../../operations/users/add.ts';
+import { hasApplication, programName } from '../../../../plan/applications.ts';
+import type { User } from '../../../../plan/plan.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { formatNames } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
+import type { Fact } from '../../layout.ts';
+import type { Summary } from '../../result.ts';
+import { accessFact, changesOfExistingUsers, hasChanged } from '../resulting-access.ts';
+import { formatGrantExpiry } from '../until.ts';
 
 /** Returns an added user's resulting access, or undefined if the store did not respond. */
 const accessOf = ({ after }: AddedUsers, name: string): UserAccess | undefined =>

@@ -1,18 +1,18 @@
 import { basename, join, resolve } from 'node:path';
 import { removeIfPresent } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { exportedKitFile } from '../../../../dir/layout.js';
-import { keepOutOfGit } from '../../../../dir/secret-outputs.js';
-import { requireIssuedKit } from '../../../../operations/users/issued-kit.js';
-import { writePackedKit } from '../../../../operations/users/kit-archive.js';
-import { type ArchiveFormat, writeKitArchive } from '../../../../operations/users/kit-export.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { readWorkspace } from '../plan-file.js';
-import { requireNewFiles, sayPassphrases } from './hand-out.js';
+import { exportedKitFile } from '../../../../dir/layout.ts';
+import { keepOutOfGit } from '../../../../dir/secret-outputs.ts';
+import { requireIssuedKit } from '../../../../operations/users/issued-kit.ts';
+import { writePackedKit } from '../../../../operations/users/kit-archive.ts';
+import { type ArchiveFormat, writeKitArchive } from '../../../../operations/users/kit-export.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { readWorkspace } from '../plan-file.ts';
+import { requireNewFiles, sayPassphrases } from './hand-out.ts';
 
 type Format = ArchiveFormat | 'kit';
 

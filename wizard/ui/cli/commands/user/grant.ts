@@ -1,19 +1,19 @@
-import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.js';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { resultingAccess } from '../../../../access/resulting.js';
-import { type GrantResult, grantAccess, revokeAccess } from '../../../../operations/users/grant.js';
-import type { GrantRequest } from '../../../../operations/users/grant-decisions.js';
-import type { AccessState } from '../../../../operations/users/state.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatNames, quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult, Summary } from '../../result.js';
-import { readWorkspace } from '../plan-file.js';
-import { accessFact, chooseEndDate, hasChanged, shorteningPrompt, summaryWithoutChange } from '../resulting-access.js';
-import { parsePrefixOptions } from '../role/permissions.js';
-import { noEndDate, parseUntilOption } from '../until.js';
+import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.ts';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { resultingAccess } from '../../../../access/resulting.ts';
+import { type GrantResult, grantAccess, revokeAccess } from '../../../../operations/users/grant.ts';
+import type { GrantRequest } from '../../../../operations/users/grant-decisions.ts';
+import type { AccessState } from '../../../../operations/users/state.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatNames, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult, Summary } from '../../result.ts';
+import { readWorkspace } from '../plan-file.ts';
+import { accessFact, chooseEndDate, hasChanged, shorteningPrompt, summaryWithoutChange } from '../resulting-access.ts';
+import { parsePrefixOptions } from '../role/permissions.ts';
+import { noEndDate, parseUntilOption } from '../until.ts';
 
 /** Parses the roles and prefixes to grant or revoke. Fails if there are none. */
 function parseRequest(context: Context, given: Options<'user grant' | 'user revoke'>, verb: string): GrantRequest {

@@ -3,13 +3,13 @@
 import { basename, dirname, join } from 'node:path';
 import { checkFreeSpace, ensureFolder, PkiError, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
-import { allowsPortal } from '../../../../certificates/plan-edits.js';
-import { kitFolder } from '../../../../dir/layout.js';
-import type { AddedUsers } from '../../../../operations/users/add.js';
-import { isFilesOnly } from '../../../../plan/plan.js';
-import { command } from '../../../../util/errors/hints.js';
-import type { Context } from '../../command.js';
-import { kitExampleLines } from '../next-lines.js';
+import { allowsPortal } from '../../../../certificates/plan-edits.ts';
+import { kitFolder } from '../../../../dir/layout.ts';
+import type { AddedUsers } from '../../../../operations/users/add.ts';
+import { isFilesOnly } from '../../../../plan/plan.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import type { Context } from '../../command.ts';
+import { kitExampleLines } from '../next-lines.ts';
 
 /** The output path of each packed kit, by user name. */
 export type Packs = ReadonlyMap<string, string>;
@@ -36,7 +36,7 @@ export async function requireNewFiles(files: Iterable<string>, option: string): 
 /** Writes each kit as an encrypted file, and returns the passphrases by user name. */
 export async function packKits({ dir }: Context, packs: Packs): Promise<ReadonlyMap<string, string>> {
   if (packs.size === 0) return new Map();
-  const { writePackedKits } = await import('../../../../operations/users/kit-archive.js');
+  const { writePackedKits } = await import('../../../../operations/users/kit-archive.ts');
   return writePackedKits(dir, packs);
 }
 

@@ -11,20 +11,20 @@ import {
   writeNewFile,
 } from '#pki';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
-import { kitFolder } from '../../../../dir/layout.js';
-import { keepOutOfGit } from '../../../../dir/secret-outputs.js';
-import { packedKitFolderName } from '../../../../operations/portal/kit-name.js';
-import { testKitAndSettings } from '../../../../operations/users/application-login.js';
-import { findKit, installKitKey } from '../../../../operations/users/kit-folder.js';
-import { requestAccess } from '../../../../operations/users/request.js';
-import { exitCodes } from '../../../../util/errors/errors.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteValue } from '../../../../util/format.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { readSecret } from '../../secret-input.js';
-import { connectWithKit, printKitChecks } from '../kit-checks.js';
+import { kitFolder } from '../../../../dir/layout.ts';
+import { keepOutOfGit } from '../../../../dir/secret-outputs.ts';
+import { packedKitFolderName } from '../../../../operations/portal/kit-name.ts';
+import { testKitAndSettings } from '../../../../operations/users/application-login.ts';
+import { findKit, installKitKey } from '../../../../operations/users/kit-folder.ts';
+import { requestAccess } from '../../../../operations/users/request.ts';
+import { exitCodes } from '../../../../util/errors/errors.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteValue } from '../../../../util/format.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { readSecret } from '../../secret-input.ts';
+import { connectWithKit, printKitChecks } from '../kit-checks.ts';
 
 const maxArchiveBytes = 1024 * 1024;
 
@@ -73,7 +73,7 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
     },
     terminal,
   );
-  const { unpackKit } = await import('../../../../operations/users/kit-archive.js');
+  const { unpackKit } = await import('../../../../operations/users/kit-archive.ts');
   const { name, files } = await unpackKit(bytes, passphrase, file);
   // Scripts expect ./NAME.
   const isTyped = terminal.isOnScreen && (given.passphraseFd ?? given.passphraseEnv) === undefined;
@@ -92,7 +92,7 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
 
 export async function userRequestCommand(context: Context, given: Options<'user request'>): Promise<CommandResult> {
   if ((given.role ?? given.reason ?? given.until) !== undefined)
-    return (await import('./request-role.js')).requestRoleCommand(context, given);
+    return (await import('./request-role.ts')).requestRoleCommand(context, given);
   const { terminal } = context;
   const keyType = keyTypes.find((type) => type === (given.keyType ?? defaultKeyType));
   if (keyType === undefined)

@@ -1,14 +1,14 @@
-import { newPasswordOf } from '../../../../access/difference.js';
-import { verificationsJson } from '../../../../access/probes/verification.js';
-import { changePassword } from '../../../../operations/users/change-password.js';
-import { applicationUsersOf } from '../../../../plan/applications.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { readPasswordFromStdin } from '../../given-password.js';
-import type { CommandResult } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { readWorkspace } from '../plan-file.js';
+import { newPasswordOf } from '../../../../access/difference.ts';
+import { verificationsJson } from '../../../../access/probes/verification.ts';
+import { changePassword } from '../../../../operations/users/change-password.ts';
+import { applicationUsersOf } from '../../../../plan/applications.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { readPasswordFromStdin } from '../../given-password.ts';
+import type { CommandResult } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readWorkspace } from '../plan-file.ts';
 
 export async function userPasswdCommand(context: Context, given: Options<'user passwd'>): Promise<CommandResult> {
   const { terminal } = context;

@@ -1,37 +1,37 @@
 import { keyToLatin1, type LeaseInfo } from '#cluster';
-import { describeDifference } from '../../../../access/difference.js';
-import { formatKey } from '../../../../access/format-keys.js';
-import { enforcementSteps } from '../../../../access/probes/revocations.js';
-import { isRefuted, membersOf, verificationsJson } from '../../../../access/probes/verification.js';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { needsCaImport } from '../../../../artifacts/missing-ca.js';
-import { withDirLedger } from '../../../../dir/authority.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { withoutMemberCertificates } from '../../../../operations/adopt/presented.js';
+import { describeDifference } from '../../../../access/difference.ts';
+import { formatKey } from '../../../../access/format-keys.ts';
+import { enforcementSteps } from '../../../../access/probes/revocations.ts';
+import { isRefuted, membersOf, verificationsJson } from '../../../../access/probes/verification.ts';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { needsCaImport } from '../../../../artifacts/missing-ca.ts';
+import { withDirLedger } from '../../../../dir/authority.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { withoutMemberCertificates } from '../../../../operations/adopt/presented.ts';
 import {
   certificatesSharedWithMembers,
   validUserCertificates,
-} from '../../../../operations/credentials/certificates.js';
-import { reportCrlDistribution } from '../../../../operations/deliver-certificates.js';
-import { describeLease, formatLeaseId } from '../../../../operations/users/leases.js';
+} from '../../../../operations/credentials/certificates.ts';
+import { reportCrlDistribution } from '../../../../operations/deliver-certificates.ts';
+import { describeLease, formatLeaseId } from '../../../../operations/users/leases.ts';
 import {
   checkUserToRemove,
   removeUser,
   requireRemovableName,
   type UserRemoval,
-} from '../../../../operations/users/remove.js';
-import { usersOf } from '../../../../plan/plan.js';
-import { checkEach } from '../../../../util/errors/check-each.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { renderHint } from '../../../../util/errors/hints.js';
-import { resumeAfterFailureHint } from '../../../../util/errors/store-hints.js';
-import { formatNames, pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { printSummary, type Summary } from '../../result.js';
-import { requireConfirmation } from '../confirm.js';
-import { readWorkspace } from '../plan-file.js';
-import { stillWorksAtEnd } from '../revocation.js';
+} from '../../../../operations/users/remove.ts';
+import { usersOf } from '../../../../plan/plan.ts';
+import { checkEach } from '../../../../util/errors/check-each.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { renderHint } from '../../../../util/errors/hints.ts';
+import { resumeAfterFailureHint } from '../../../../util/errors/store-hints.ts';
+import { formatNames, pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { printSummary, type Summary } from '../../result.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readWorkspace } from '../plan-file.ts';
+import { stillWorksAtEnd } from '../revocation.ts';
 
 /** Runs `quorate user remove`. A failure of the store or a host is thrown last, so that all certificates are revoked. */
 export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {

@@ -1,21 +1,21 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { readTextIfPresent } from '#pki';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { kitFiles, kitFolder } from '../../../../dir/layout.js';
-import { type PortalAddress, parsePortalAddress } from '../../../../operations/portal/contact.js';
-import { verifyKeyPossession } from '../../../../operations/users/approve.js';
-import { requireUser } from '../../../../operations/users/refusals.js';
-import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../../portal/client/reload.js';
-import { readKitPortal, renewalTimeOf, renewKit } from '../../../../portal/client/renew.js';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { type Options, resolveOptionalPath } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { runGuarded } from '../../guard.js';
-import { renewAndReport } from '../cert/renew.js';
-import { readPlan } from '../plan-file.js';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { kitFiles, kitFolder } from '../../../../dir/layout.ts';
+import { type PortalAddress, parsePortalAddress } from '../../../../operations/portal/contact.ts';
+import { verifyKeyPossession } from '../../../../operations/users/approve.ts';
+import { requireUser } from '../../../../operations/users/refusals.ts';
+import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../../portal/client/reload.ts';
+import { readKitPortal, renewalTimeOf, renewKit } from '../../../../portal/client/renew.ts';
+import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { runGuarded } from '../../guard.ts';
+import { renewAndReport } from '../cert/renew.ts';
+import { readPlan } from '../plan-file.ts';
 
 /** Runs `quorate user renew`. The argument is a user in DIR, or the folder of a kit that came from a portal. */
 export async function userRenewCommand(context: Context, given: Options<'user renew'>): Promise<ExitCode> {

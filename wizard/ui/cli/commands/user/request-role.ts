@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
-import { readKitPortal } from '../../../../portal/client/renew.js';
-import { requestRole } from '../../../../portal/client/request-role.js';
-import { command, withoutCaller } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { quoteIfNeeded } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import type { CommandResult } from '../../result.js';
-import { formatGrantExpiry, parseUntilOption } from '../until.js';
+import { readKitPortal } from '../../../../portal/client/renew.ts';
+import { requestRole } from '../../../../portal/client/request-role.ts';
+import { command, withoutCaller } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { quoteIfNeeded } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
+import { formatGrantExpiry, parseUntilOption } from '../until.ts';
 
 /** Runs `quorate user request KIT --role ROLE`. */
 export async function requestRoleCommand(

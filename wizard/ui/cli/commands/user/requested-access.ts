@@ -1,29 +1,29 @@
 import { pathExists } from '#pki';
-import { endOf } from '../../../../access/difference.js';
-import { reopenWorkspace } from '../../../../members/workspace.js';
-import { hasRevokedKit } from '../../../../operations/credentials/certificates.js';
-import { chooseRows, grantsLike, type RowChoice } from '../../../../operations/users/copied-access.js';
+import { endOf } from '../../../../access/difference.ts';
+import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { hasRevokedKit } from '../../../../operations/credentials/certificates.ts';
+import { chooseRows, grantsLike, type RowChoice } from '../../../../operations/users/copied-access.ts';
 import {
   monitoringSteps,
   parseApplication,
   requireValidName,
   type UserGrants,
   type UserRequest,
-} from '../../../../operations/users/new-user.js';
-import { readStateOfUsers } from '../../../../operations/users/state.js';
-import { rootUserAndRole } from '../../../../plan/plan.js';
-import { grantExpiry } from '../../../../plan/until.js';
-import { mapConcurrent } from '../../../../util/concurrent.js';
-import { checkEach } from '../../../../util/errors/check-each.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { formatNames } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { findPlan, requirePlanFile } from '../plan-file.js';
-import { readUserList } from '../portal/user-list.js';
-import { parsePrefixOptions } from '../role/permissions.js';
-import { noEndDate, parseUntilOption } from '../until.js';
+} from '../../../../operations/users/new-user.ts';
+import { readStateOfUsers } from '../../../../operations/users/state.ts';
+import { rootUserAndRole } from '../../../../plan/plan.ts';
+import { grantExpiry } from '../../../../plan/until.ts';
+import { mapConcurrent } from '../../../../util/concurrent.ts';
+import { checkEach } from '../../../../util/errors/check-each.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { formatNames } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { findPlan, requirePlanFile } from '../plan-file.ts';
+import { readUserList } from '../portal/user-list.ts';
+import { parsePrefixOptions } from '../role/permissions.ts';
+import { noEndDate, parseUntilOption } from '../until.ts';
 
 /** Returns the roles from `--role`. Fails if there are none, with a hint that lists the plan's roles. */
 export async function rolesOf(

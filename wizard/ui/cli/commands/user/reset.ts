@@ -1,24 +1,24 @@
 import { join } from 'node:path';
-import { type Verification, verificationsJson } from '../../../../access/probes/verification.js';
-import { synchronizePortal } from '../../../../access/records/synchronize.js';
-import { kitFolder } from '../../../../dir/layout.js';
-import type { Workspace } from '../../../../members/workspace.js';
-import { planRevocation } from '../../../../operations/credentials/certificate-choice.js';
-import { type CertificateSelection, endCredentials } from '../../../../operations/credentials/end.js';
-import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.js';
-import { listRenewable, planRenewal, renewCertificates } from '../../../../operations/upkeep/renew.js';
-import { requireUser } from '../../../../operations/users/refusals.js';
-import { rootUserAndRole } from '../../../../plan/plan.js';
-import { type ExitCode, WizardError } from '../../../../util/errors/errors.js';
-import { command } from '../../../../util/errors/hints.js';
-import { usageError } from '../../../../util/errors/usage.js';
-import { pluralize } from '../../../../util/format.js';
-import type { Options } from '../../catalogue/options.js';
-import type { Context } from '../../command.js';
-import { refusePendingKeyTypes } from '../cert/pending-edits.js';
-import { requireConfirmation } from '../confirm.js';
-import { readWorkspace } from '../plan-file.js';
-import { concludeRevocation } from '../revocation.js';
+import { type Verification, verificationsJson } from '../../../../access/probes/verification.ts';
+import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { kitFolder } from '../../../../dir/layout.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
+import { planRevocation } from '../../../../operations/credentials/certificate-choice.ts';
+import { type CertificateSelection, endCredentials } from '../../../../operations/credentials/end.ts';
+import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.ts';
+import { listRenewable, planRenewal, renewCertificates } from '../../../../operations/upkeep/renew.ts';
+import { requireUser } from '../../../../operations/users/refusals.ts';
+import { rootUserAndRole } from '../../../../plan/plan.ts';
+import { type ExitCode, WizardError } from '../../../../util/errors/errors.ts';
+import { command } from '../../../../util/errors/hints.ts';
+import { usageError } from '../../../../util/errors/usage.ts';
+import { pluralize } from '../../../../util/format.ts';
+import type { Options } from '../../catalogue/options.ts';
+import type { Context } from '../../command.ts';
+import { refusePendingKeyTypes } from '../cert/pending-edits.ts';
+import { requireConfirmation } from '../confirm.ts';
+import { readWorkspace } from '../plan-file.ts';
+import { concludeRevocation } from '../revocation.ts';
 
 /** How a user gets a new certificate. */
 type Way = 'kit' | 'invitation' | 'sign-in' | 'request';
@@ -75,7 +75,7 @@ const replacers: Readonly<Record<Way, Replacer>> = {
     return { json: { kit }, verifications, print };
   },
   async invitation(context, _, name) {
-    const { inviteCommand } = await import('../portal/invite.js');
+    const { inviteCommand } = await import('../portal/invite.ts');
     const { json, text } = await inviteCommand(context, { name, yes: true });
     return { json: { invitation: json?.() }, print: async () => text?.() };
   },

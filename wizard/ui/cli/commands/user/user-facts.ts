@@ -1,16 +1,16 @@
 // What `quorate user show` prints.
 
 import { join } from 'node:path';
-import { type RoleReport, roleRemarks } from '../../../../access/desired/report.js';
-import { describeRole } from '../../../../access/resulting.js';
-import { kitFolder } from '../../../../dir/layout.js';
-import { type Credential, describeCredential, isOpenConnection } from '../../../../operations/credentials/list.js';
-import { type EndDateFormat, formatEndDate } from '../../../../plan/until.js';
-import { formatTimestamp, quoteIfNeeded } from '../../../../util/format.js';
-import type { Context } from '../../command.js';
-import type { Fact } from '../../layout.js';
-import { endDateFormatOf } from '../until.js';
-import type { ListedUser } from './list.js';
+import { type RoleReport, roleRemarks } from '../../../../access/desired/report.ts';
+import { describeRole } from '../../../../access/resulting.ts';
+import { kitFolder } from '../../../../dir/layout.ts';
+import { type Credential, describeCredential, isOpenConnection } from '../../../../operations/credentials/list.ts';
+import { type EndDateFormat, formatEndDate } from '../../../../plan/until.ts';
+import { formatTimestamp, quoteIfNeeded } from '../../../../util/format.ts';
+import type { Context } from '../../command.ts';
+import type { Fact } from '../../layout.ts';
+import { endDateFormatOf } from '../until.ts';
+import type { ListedUser } from './list.ts';
 
 interface ShownUser {
   readonly user: ListedUser;

@@ -1,17 +1,13 @@
 // Deletes the files of earlier bundles, unless a program still runs from them.
 import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { filesIn } from './changes.mjs';
+import { filesIn } from './changes.ts';
 
 const folder = 'dist/bundle';
 const bin = join(folder, 'main.js');
 
-/**
- * @param {string} pid
- * @param {number} inode of the file
- * @returns {boolean}
- */
-function hasFileArgument(pid, inode) {
+/** @param inode - of the file */
+function hasFileArgument(pid: string, inode: number): boolean {
   try {
     return readFileSync(join('/proc', pid, 'cmdline'), 'utf8')
       .split('\0')
@@ -33,11 +29,8 @@ function isInUse() {
   return readdirSync('/proc').some((pid) => /^\d+$/.test(pid) && hasFileArgument(pid, ino));
 }
 
-/**
- * @param {readonly string[]} current the files of the present bundle
- * @returns {void}
- */
-export function pruneBundle(current) {
+/** @param current - the files of the present bundle */
+export function pruneBundle(current: readonly string[]): void {
   const outdated = filesIn([folder]).filter((path) => !current.includes(path));
   if (outdated.length === 0 || isInUse()) return;
   for (const path of outdated) rmSync(path);

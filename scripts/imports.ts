@@ -1,39 +1,34 @@
 // Checks the rules of .dependency-cruiser.cjs, and that no folders of wizard/ import each other.
 import { createRequire } from 'node:module';
-import { cruise } from 'dependency-cruiser';
-import { sourceFolders } from './folders.mjs';
+import { cruise, type IConfiguration, type ICruiseResult, type IModule } from 'dependency-cruiser';
+import { sourceFolders } from './folders.ts';
 
 /**
  * The entries of the innermost common folder that hold two files.
  * @example entriesOf('a/b/x.ts', 'a/c/d/y.ts') // ['a/b', 'a/c']
- * @param {string} from @param {string} to @returns {string[]}
  */
-function entriesOf(from, to) {
-  const paths = [from.split('/'), to.split('/')];
+function entriesOf(from: string, to: string): string[] {
+  const paths = [from.split('/'), to.split('/')] as const;
   const depth = paths[0].findIndex((name, index) => name !== paths[1][index]) + 1;
   return paths.map((names) => names.slice(0, depth).join('/'));
 }
 
-/** @returns {Map<string, Set<string>>} for each folder or file, those beside it that it imports */
-function importsBetweenEntries(modules) {
-  const imports = new Map();
+/** @returns for each folder or file, those beside it that it imports */
+function importsBetweenEntries(modules: readonly IModule[]): Map<string, Set<string>> {
+  const imports = new Map<string, Set<string>>();
   for (const { source, dependencies } of modules)
     for (const { resolved } of dependencies) {
       if (!source.startsWith('wizard/') || !resolved.startsWith('wizard/')) continue;
-      const [from, to] = entriesOf(source, resolved);
-      imports.set(from, (imports.get(from) ?? new Set()).add(to));
+      const [from = '', to = ''] = entriesOf(source, resolved);
+      imports.getOrInsert(from, new Set()).add(to);
     }
   return imports;
 }
 
-/**
- * @param {Map<string, Set<string>>} imports
- * @returns {string[][]}
- */
-function findCycles(imports) {
-  const cycles = [];
-  const visited = new Set();
-  const visit = (entry, path) => {
+function findCycles(imports: Map<string, Set<string>>): string[][] {
+  const cycles: string[][] = [];
+  const visited = new Set<string>();
+  const visit = (entry: string, path: readonly string[]): void => {
     if (path.includes(entry)) cycles.push([...path.slice(path.indexOf(entry)), entry]);
     if (visited.has(entry)) return;
     visited.add(entry);
@@ -43,12 +38,13 @@ function findCycles(imports) {
   return cycles;
 }
 
-const { forbidden, options } = createRequire(import.meta.url)('../.dependency-cruiser.cjs');
+const { forbidden = [], options }: IConfiguration = createRequire(import.meta.url)('../.dependency-cruiser.cjs');
 const { output } = await cruise(sourceFolders, { ...options, validate: true, ruleSet: { forbidden } });
+const { summary, modules } = output as ICruiseResult;
 const comments = new Map(forbidden.map(({ name, comment }) => [name, comment ?? name]));
 const errors = [
-  ...output.summary.violations.map(({ from, to, rule }) => `${from} imports ${to}: ${comments.get(rule.name)}`),
-  ...findCycles(importsBetweenEntries(output.modules)).map((cycle) => `folders form a cycle: ${cycle.join(' → ')}`),
+  ...summary.violations.map(({ from, to, rule }) => `${from} imports ${to}: ${comments.get(rule.name)}`),
+  ...findCycles(importsBetweenEntries(modules)).map((cycle) => `folders form a cycle: ${cycle.join(' → ')}`),
 ];
 for (const error of errors) process.stderr.write(`error: ${error} (docs/internals/architecture.md)\n`);
 process.exitCode = errors.length > 0 ? 1 : 0;

@@ -1,13 +1,13 @@
 // `npm run check`: types, formatting, lint rules and import directions. The tools run at once, and all report.
-import { binOf, outputOf } from './tools.mjs';
-import { buildWire } from './wire.mjs';
+import { binOf, outputOf } from './tools.ts';
+import { buildWire } from './wire.ts';
 
 const tsc = binOf('typescript', 'tsc');
 const checks = [
   [tsc, '--noEmit'],
   [tsc, '--project', 'wizard/portal/browser'],
   [binOf('@biomejs/biome', 'biome'), 'check', '.'],
-  ['scripts/imports.mjs'],
+  ['scripts/imports.ts'],
 ];
 
 buildWire();

@@ -1,26 +1,13 @@
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { binOf, node } from './tools.mjs';
+import { binOf, node } from './tools.ts';
 
 const source = 'cluster/wire';
 const generated = join(source, 'generated');
 const descriptors = join(generated, 'descriptors.js');
 const unused = ['create', 'verify', 'convert', 'delimited', 'typeurl', 'service'].map((method) => `--no-${method}`);
 
-/**
- * @param {readonly string[]} protos
- * @returns {void}
- */
-function generate(protos) {
+function generate(protos: readonly string[]): void {
   const pbjs = [binOf('protobufjs-cli', 'pbjs'), '--path', source];
   const json = join(generated, 'descriptors.json');
   mkdirSync(generated, { recursive: true });
@@ -51,19 +38,13 @@ function generate(protos) {
   rmSync(json);
 }
 
-/**
- * Compiles the .proto files, with types, if they or the compiler have changed.
- * @returns {void}
- */
-export function buildWire() {
+/** Compiles the .proto files, with types, if they or the compiler have changed. */
+export function buildWire(): void {
   const protos = readdirSync(source)
     .filter((name) => name.endsWith('.proto'))
     .sort()
     .map((name) => join(source, name));
   const builtAt = existsSync(descriptors) ? statSync(descriptors).mtimeMs : 0;
-  if ([...protos, 'package-lock.json', 'scripts/wire.mjs'].some((path) => statSync(path).mtimeMs > builtAt))
+  if ([...protos, 'package-lock.json', 'scripts/wire.ts'].some((path) => statSync(path).mtimeMs > builtAt))
     generate(protos);
-  mkdirSync(join('dist', generated), { recursive: true });
-  for (const name of ['messages.js', 'descriptors.js'])
-    copyFileSync(join(generated, name), join('dist', generated, name));
 }

@@ -3,36 +3,31 @@
 import { registerHooks } from 'node:module';
 import { pathToFileURL } from 'node:url';
 
-const { default: Runner } = await import(new URL('../lib/runner.js', import.meta.resolve('ava')));
-const { default: ContextRef } = await import(new URL('../lib/context-ref.js', import.meta.resolve('ava')));
+const { default: Runner } = await import(new URL('../lib/runner.js', import.meta.resolve('ava')).href);
+const { default: ContextRef } = await import(new URL('../lib/context-ref.js', import.meta.resolve('ava')).href);
 
 /** Only collects the tests. */
-class IdleRunner extends Runner {
-  start() {}
-}
+const IdleRunner = class extends Runner {
+  start(): void {}
+} as typeof Runner;
 
 /** Shared with the instrumented code. */
-const stryker = { activeMutant: undefined, currentTestId: undefined };
-/** @type {{ id: string, passes: () => Promise<boolean> }[]} */
-const cases = [];
-const cleanups = [];
+const stryker: { activeMutant?: string | undefined; currentTestId?: string; mutantCoverage?: object } = {};
+const cases: { id: string; passes: () => Promise<boolean> }[] = [];
+const cleanups: (() => Promise<unknown>)[] = [];
 let lastError = '';
 let isLoaded = false;
 
 /** What the test files import instead of AVA's. It belongs to the file that is being loaded. */
-export let test;
+export let test: unknown;
 
-/**
- * @param {string} file
- * @returns {Promise<void>}
- */
-async function loadFile(file) {
+async function loadFile(file: string): Promise<void> {
   const runner = new IdleRunner({ file, serial: true });
-  runner.on('stateChange', ({ err }) => {
+  runner.on('stateChange', ({ err }: { err?: Error }) => {
     if (err !== undefined) lastError = err.stack ?? err.message;
   });
   test = runner.chain;
-  await import(pathToFileURL(`dist/${file.replace(/\.ts$/, '.js')}`));
+  await import(pathToFileURL(file).href);
   const { before, serial, concurrent, afterAlways } = runner.tasks;
   const context = new ContextRef();
   cleanups.push(() => runner.runHooks(afterAlways, context));
@@ -41,19 +36,18 @@ async function loadFile(file) {
     cases.push({ id: `${file}: ${task.title}`, passes: () => runner.runTest(task, context.copy()) });
 }
 
-/** @returns {Promise<void>} */
-async function loadTests() {
-  globalThis.__stryker__ = stryker;
+async function loadTests(): Promise<void> {
+  Object.assign(globalThis, { __stryker__: stryker });
   const source = `export { test as default } from ${JSON.stringify(import.meta.url)};`;
   const url = `data:text/javascript,${encodeURIComponent(source)}`;
   registerHooks({
     resolve: (name, parent, next) => (name === 'ava' ? { url, shortCircuit: true } : next(name, parent)),
   });
-  for (const file of JSON.parse(process.env.QUORATE_MUTATION_TESTS)) await loadFile(file);
+  for (const file of JSON.parse(process.env.QUORATE_MUTATION_TESTS ?? '[]')) await loadFile(file);
   isLoaded = true;
 }
 
-async function dryRun() {
+async function dryRun(): Promise<object> {
   await loadTests();
   const tests = [];
   for (const { id, passes } of cases) {
@@ -65,7 +59,14 @@ async function dryRun() {
   return { status: 'complete', tests, mutantCoverage: stryker.mutantCoverage };
 }
 
-async function mutantRun({ activeMutant, mutantActivation, testFilter }) {
+interface MutantRun {
+  readonly activeMutant: { readonly id: string };
+  readonly mutantActivation: 'static' | 'runtime';
+  /** The tests that reach the mutant. */
+  readonly testFilter?: readonly string[];
+}
+
+async function mutantRun({ activeMutant, mutantActivation, testFilter }: MutantRun): Promise<object> {
   // After an error, Stryker tries again in a new process.
   if (stryker.currentTestId !== undefined) throw new Error('the dry run has filled the caches of this process');
   const isFresh = !isLoaded;

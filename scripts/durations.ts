@@ -1,30 +1,26 @@
 // test/durations.json orders the queue. Each file is recorded with an equal share of its batch's time.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { testName } from './suites.mjs';
+import type { Result } from './batches.ts';
+import { testName } from './suites.ts';
 
 const savedFile = 'test/durations.json';
 
-/** @returns {Record<string, number>} seconds by name */
-const savedDurations = () => JSON.parse(readFileSync(savedFile, 'utf8'));
+/** @returns seconds by name */
+const savedDurations = (): Record<string, number> => JSON.parse(readFileSync(savedFile, 'utf8'));
 
-/**
- * @param {readonly string[][]} batches
- * @returns {string[][]}
- */
-export function longestFirst(batches) {
+export function longestFirst(batches: readonly string[][]): string[][] {
   const durations = savedDurations();
-  const secondsOf = (files) => files.reduce((sum, file) => sum + (durations[testName(file)] ?? 1), 0);
+  const secondsOf = (files: readonly string[]): number =>
+    files.reduce((sum, file) => sum + (durations[testName(file)] ?? 1), 0);
   return batches.toSorted((a, b) => secondsOf(b) - secondsOf(a));
 }
 
-/**
- * @param {readonly import('./batches.mjs').Result[]} results
- * @returns {void}
- */
-export function saveDurations(results) {
+export function saveDurations(results: readonly Result[]): void {
   const measured = results
     .filter(({ code }) => code === 0)
-    .flatMap(({ files, seconds }) => files.map((file) => [testName(file), Math.round(seconds / files.length)]));
+    .flatMap(({ files, seconds }) =>
+      files.map((file) => [testName(file), Math.round(seconds / files.length)] as const),
+    );
   const kept = Object.entries({ ...savedDurations(), ...Object.fromEntries(measured) })
     .filter(([name, seconds]) => seconds > 1 && existsSync(`test/${name}.test.ts`))
     .sort(([a], [b]) => a.localeCompare(b, 'en'));

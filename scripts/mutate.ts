@@ -3,38 +3,38 @@
 // it.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { filesOfSuites } from './suites.mjs';
-import { exitCodeOf, failUsage } from './tools.mjs';
+import { filesOfSuites } from './suites.ts';
+import { exitCodeOf, failUsage } from './tools.ts';
+
+interface Position {
+  readonly line: number;
+  readonly column: number;
+}
+
+interface FileReport {
+  readonly source: string;
+  readonly mutants: readonly { status: string; location: { start: Position; end: Position } }[];
+}
 
 const stryker = '@stryker-mutator/core@10.3.0';
 const folder = resolve('dist/mutation');
 const reportFile = join(folder, 'report.json');
 
-/**
- * `a.ts:10-20` -> `a.ts`
- * @param {string} target
- * @returns {string}
- */
-const fileOf = (target) => target.replace(/:[\d:-]+$/, '');
+/** `a.ts:10-20` -> `a.ts` */
+const fileOf = (target: string): string => target.replace(/:[\d:-]+$/, '');
 
-/**
- * @param {string} file
- * @returns {string[]} the source files that it imports by a relative path
- */
-const importsOf = (file) =>
-  [...readFileSync(file, 'utf8').matchAll(/ from '(\.[^']*)\.js'/g)].map(([, path]) =>
-    join(dirname(file), `${path}.ts`),
-  );
+/** @returns the source files that it imports by a relative path */
+const importsOf = (file: string): string[] =>
+  [...readFileSync(file, 'utf8').matchAll(/ from '(\.[^']*)'/g)].map(([, path = '']) => join(dirname(file), path));
 
-/**
- * @param {string} file
- * @returns {string[]} the places of the mutants that survived the last run
- */
-function survivorsIn(file) {
-  const last = existsSync(reportFile) ? JSON.parse(readFileSync(reportFile, 'utf8')).files[file] : undefined;
+/** @returns the places of the mutants that survived the last run */
+function survivorsIn(file: string): string[] {
+  const last: FileReport | undefined = existsSync(reportFile)
+    ? JSON.parse(readFileSync(reportFile, 'utf8')).files[file]
+    : undefined;
   if (last?.source !== readFileSync(file, 'utf8')) failUsage(`the last run was not on this version of ${file}`);
   // A report counts columns from 1, and the configuration from 0.
-  const position = ({ line, column }) => `${line}:${column - 1}`;
+  const position = ({ line, column }: Position): string => `${line}:${column - 1}`;
   return last.mutants
     .filter(({ status }) => status === 'Survived' || status === 'NoCoverage')
     .map(({ location }) => `${file}:${position(location.start)}-${position(location.end)}`);
@@ -49,7 +49,7 @@ const targets = paths.filter((path) => !namedTests.includes(path));
 const files = targets.map(fileOf);
 if (files.length === 0) failUsage('name a module: npm run mutate -- pki/ledger/revocations.ts');
 
-const importsTarget = (test) => importsOf(test).some((file) => files.includes(file));
+const importsTarget = (test: string): boolean => importsOf(test).some((file) => files.includes(file));
 const tests = namedTests.length > 0 ? namedTests : filesOfSuites(['unit']).filter(importsTarget);
 if (tests.length === 0) failUsage(`no unit test imports ${files.join(' or ')}: name the test files too`);
 const onlySurvivors = args.includes('--survivors');
@@ -59,8 +59,8 @@ if (mutate.length === 0) failUsage('no mutant survived the last run');
 const config = {
   mutate,
   testRunner: 'ava',
-  plugins: [resolve('scripts/mutation-runner.mjs')],
-  buildCommand: 'node scripts/mutation-build.mjs',
+  plugins: [resolve('scripts/mutation-runner.ts')],
+  buildCommand: 'node scripts/mutation-build.ts',
   symlinkNodeModules: false,
   // A module's cache can hide a mutant, so each survivor gets a new process.
   maxTestRunnerReuse: onlySurvivors ? 1 : 0,

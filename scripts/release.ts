@@ -5,17 +5,13 @@ import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { node } from './tools.mjs';
+import { node } from './tools.ts';
 
 const folder = 'dist/release';
 const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-/**
- * @param {string} ending
- * @param {readonly string[]} options of `quorate program`
- * @returns {void}
- */
-function writeRelease(ending, options) {
+/** @param options - of `quorate program` */
+function writeRelease(ending: string, options: readonly string[]): void {
   const file = join(folder, `new${ending}`);
   const args = ['dist/bundle/main.js', 'program', file, '--json', ...options];
   const { architecture } = JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }));
@@ -24,7 +20,7 @@ function writeRelease(ending, options) {
 
 if (!readFileSync('CHANGELOG.md', 'utf8').includes(`\n## ${version}\n`))
   throw new Error(`CHANGELOG.md has no section ${version}`);
-node(['scripts/build.mjs', '--types']);
+node(['scripts/build.ts', '--types']);
 rmSync(folder, { recursive: true, force: true });
 mkdirSync(folder);
 node([process.env.npm_execpath ?? '', 'pack', '--silent', '--pack-destination', folder]);

@@ -1,9 +1,11 @@
-// Bundles the compiled modules, so that a program loads a few files instead of some four
-// hundred modules: a member, of which three start at once, needs two thirds of the CPU until it serves.
+// Bundles the modules. Node.js strips no types below node_modules, and a program loads a few files faster than
+// hundreds: a member, of which three start at once, needs two thirds of the CPU until it serves.
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { build, transform } from 'esbuild';
+import { build, type Plugin, transform } from 'esbuild';
+import { manualPage } from '../wizard/ui/cli/manual-page.ts';
+import { thirdPartyFiles } from './third-party.ts';
 
 const outdir = resolve('dist/bundle');
 const bin = join(outdir, 'main.js');
@@ -22,16 +24,16 @@ const { outputFiles: pageScripts, metafile: pageMetafile } = await build({
 });
 
 /** The store's code for requests keeps all its names, for profiles. */
-const shortened =
-  /(node_modules|dist.(wizard|pki|templates|cluster.(wire.generated|bolt|client|config|maintenance|member|tls))).*\.[cm]?js$/;
+const shortened = /^(wizard|pki|templates|cluster.(wire.generated|bolt|client|config|maintenance|member|tls))/;
 
-/** Shortens the local names to keep the package small. Top-level names stay, for stack traces. */
-const shortenLocals = {
+/** Shortens the local names to keep the package small. Exported names stay, for stack traces. */
+const shortenLocals: Plugin = {
   name: 'shorten-locals',
   setup: (bundler) =>
-    bundler.onLoad({ filter: shortened }, async ({ path }) => {
-      const source = readFileSync(path, 'utf8');
-      return { contents: (await transform(source, { minifyIdentifiers: true })).code };
+    bundler.onLoad({ filter: /\.[cm]?[jt]s$/ }, async ({ path }) => {
+      if (!shortened.test(relative('.', path)) && !path.includes('node_modules')) return undefined;
+      const loader = path.endsWith('.ts') ? 'ts' : 'js';
+      return { contents: (await transform(readFileSync(path, 'utf8'), { loader, minifyIdentifiers: true })).code };
     }),
 };
 
@@ -39,7 +41,7 @@ const shortenLocals = {
  * Importing node:http evaluates all its exports, and its WebSocket loads undici. require() leaves it
  * unloaded.
  */
-const requireHttp = {
+const requireHttp: Plugin = {
   name: 'require-http',
   setup(bundler) {
     bundler.onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
@@ -53,9 +55,9 @@ const requireHttp = {
 
 const { outputFiles: parts, metafile } = await build({
   entryPoints: {
-    process: 'dist/wizard/ui/bin/process.js',
+    process: 'wizard/ui/bin/process.ts',
     // What `import 'quorate'` gives.
-    index: 'dist/wizard/index.js',
+    index: 'wizard/index.ts',
   },
   outdir,
   write: false,
@@ -79,7 +81,9 @@ const { outputFiles: parts, metafile } = await build({
   },
 });
 
-const { code: main } = await transform(readFileSync('dist/wizard/ui/bin/main.js', 'utf8'), {
+const mainSource = readFileSync('wizard/ui/bin/main.ts', 'utf8').replace('./process.ts', './process.js');
+const { code: main } = await transform(mainSource, {
+  loader: 'ts',
   target: 'es2017',
   define: {
     packageVersion: JSON.stringify(version),
@@ -91,22 +95,20 @@ const templateFiles = ['host', 'kit', 'web']
   .flatMap((folder) => readdirSync(join('templates', folder)).map((name) => join(folder, name)))
   .map((path) => ({ path: join(outdir, path), contents: readFileSync(join('templates', path)) }));
 
+mkdirSync('dist/man', { recursive: true });
 // Which modules each file of the bundle is made of.
 writeFileSync('dist/metafile.json', JSON.stringify(metafile));
 
 // The packages that a release has to contain. Bundled ones also require() others, for features that are not used.
 const imported = Object.values(metafile.outputs).flatMap(({ imports }) => imports.map(({ path }) => path));
-const isNeeded = (name) => Object.hasOwn(dependencies, name);
+const isNeeded = (name: string): boolean => Object.hasOwn(dependencies, name);
 const externals = {
   path: join(outdir, 'externals.json'),
   contents: JSON.stringify([...new Set(imported.filter(isNeeded))].sort()),
 };
 
-const { manualPage } = await import('../dist/wizard/ui/cli/manual-page.js');
-mkdirSync('dist/man', { recursive: true });
 writeFileSync('dist/man/quorate.1', manualPage(version));
 
-const { thirdPartyFiles } = await import('../dist/scripts/third-party.js');
 const notices = Object.entries(thirdPartyFiles([metafile, pageMetafile])).map(([name, contents]) => ({
   path: join(outdir, name),
   contents,
@@ -120,7 +122,13 @@ for (const { path, contents } of code) digest.update(`${relative(outdir, path)} 
 const codeId = { path: join(outdir, 'code-id'), contents: `${digest.digest('hex')}\n` };
 
 // Members may run from the last build while this one is written: each file appears whole, the bin last.
-const files = [...code, ...notices, externals, codeId, { path: bin, contents: main, mode: 0o755 }];
+const files: { path: string; contents: string | Uint8Array; mode?: number }[] = [
+  ...code,
+  ...notices,
+  externals,
+  codeId,
+  { path: bin, contents: main, mode: 0o755 },
+];
 for (const { path, contents, mode = 0o644 } of files) {
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(`${path}.new`, contents, { mode });

@@ -3,4 +3,4 @@ import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 
 symlinkSync(join(process.env.npm_config_local_prefix ?? '', 'node_modules'), 'node_modules', 'junction');
-await import('./build.mjs');
+await import('./build.ts');
