@@ -4,7 +4,7 @@ import { bothEngines } from '../support/engines.ts';
 import { asUser, etcdctlFor, isAllowed } from '../support/etcdctl.ts';
 import { plannedCluster, rootClient } from '../support/local-cluster.ts';
 import { quorate } from '../support/quorate.ts';
-import { releasedMain } from '../support/released.ts';
+import { commitOf090, releasedMain } from '../support/released.ts';
 import { requires } from '../support/required-tools.ts';
 import { until } from '../support/wait.ts';
 
@@ -14,7 +14,7 @@ for (const engine of bothEngines)
   test(`${engine}: an end date of 0.9.0 is enforced after the upgrade`, async (t) => {
     const isMixed = engine === 'included';
     const cluster = await plannedCluster(t, { engine, count: isMixed ? 3 : 1 });
-    const released = await releasedMain();
+    const released = await releasedMain(commitOf090);
     const exits = async (code: number, line: string, program?: string): Promise<string> => {
       const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
       t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);

@@ -1,5 +1,3 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import test from 'ava';
 import { version } from '../../wizard/version.ts';
 import { quorate } from '../support/quorate.ts';
@@ -50,11 +48,8 @@ test('members of the last release are replaced one by one under load, and no ack
   t.is(code, 0, stderr);
   await cluster.as('later', (client) => client.put('/app/later', 'allowed'));
 
-  // And back, as docs/how-to/upgrading.md promises, with the steps of the changelog.
+  // And back, as docs/how-to/upgrading.md promises.
   t.is((await cluster.quorate('down')).code, 0);
-  const plan = join(cluster.dir, 'quorate.yaml');
-  writeFileSync(plan, readFileSync(plan, 'utf8').replace(/^revision: .*\n/m, ''));
-  rmSync(join(cluster.dir, 'applied.yaml'));
   const back = await quorate(['up', '--detach', '--dir', cluster.dir], '', {}, before);
   t.is(back.code, 0, back.stderr);
   await checkCopies(t, cluster, '/app/new/', writers.acknowledged);

@@ -48,15 +48,14 @@ export class Portal {
   /** The first invitation sets up the portal. Without a role, the user keeps theirs. */
   async invite(name: string, role?: string): Promise<void> {
     const { operator, site, model } = this.#world;
-    // The previous release can't deploy a portal beside etcd.
-    const fields = model.version === 'released' || site.kind === 'local' ? site.portalFields : undefined;
+    const fields = site.kind === 'local' ? site.portalFields : undefined;
     if (!this.#exists && fields !== undefined) {
       const signIn = model.hasSso && (await this.#startProvider());
       await operator.editPlan((plan) => {
         plan.portal = { ...fields, ...(signIn && { signIn }) };
       });
       // `apply` would start the portal, whose process the test has to own.
-      if (model.version !== 'released') await recordPlan(operator.dir);
+      await recordPlan(operator.dir);
     }
     const { stdout, stderr } = await operator.complete([
       'invite',

@@ -66,10 +66,9 @@ export class World {
   #unread = '';
   #keyCount = 0;
 
-  /** Options for `member add` and `member replace`, which the previous release does not have. */
+  /** Options for the commands that install a release on a host. */
   get releaseArgs(): readonly string[] {
-    const isPrevious = this.model.version === 'released' || this.#builds.underTest === this.#builds.released;
-    return isPrevious ? [] : this.site.releaseArgs;
+    return this.site.releaseArgs;
   }
 
   constructor(folder: string, dir: string, site: Site, builds: Builds, setup: Setup) {

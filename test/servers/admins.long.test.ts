@@ -6,7 +6,7 @@ import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encr
 import { temporaryFolder } from '../support/folders.ts';
 import { execute } from '../support/programs.ts';
 import { main } from '../support/quorate.ts';
-import { releasedMain } from '../support/released.ts';
+import { commitOf090, releasedMain } from '../support/released.ts';
 import { createAgeKey } from './pipeline.ts';
 import { adminAt, adminIn, programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
@@ -125,7 +125,7 @@ for (const hasEdit of [false, true])
       const network = withCommandHost(t, await bootServers(t, 1));
       const [host] = network.servers;
       const { dir } = await folderWithPlan(t, network, { engine: 'etcd' });
-      const released = adminAt(t, network, dir, await releasedMain());
+      const released = adminAt(t, network, dir, await releasedMain(commitOf090));
       const [key, planFile] = [await createAgeKey(t, 'ann'), join(dir, 'quorate.yaml')];
       await appendFile(planFile, `admins: [${key.entry}]\n`);
       await released.runOk('deploy', '--yes', ...programOf('etcd'));

@@ -43,8 +43,7 @@ async function bootSite(t: ExecutionContext, engine: string) {
   await cp('/usr/bin/etcdctl', join(machine.disk, 'root/etcdctl'));
   const onboard = async (name: string): Promise<void> => {
     const printed = JSON.parse(await machine.run(`quorate invite ${name} --role writer --yes --json`));
-    // 0.9.0 prints a single invitation without the list.
-    const { link, code } = printed.invitations?.[0] ?? printed;
+    const [{ link, code }] = printed.invitations;
     await machine.run(`CODE='${code}' quorate join '${link}' --code-env CODE --out ${name}`);
   };
   const putAs = (name: string): Promise<string> =>
@@ -60,8 +59,8 @@ async function bootSite(t: ExecutionContext, engine: string) {
   return { booted, hosts, machine, dir, quorate, onboard, putAs, accessOf, roles };
 }
 
-/** The default of the last release, on which this one does not run. */
-const earlierNode = '24.24.0';
+/** The last release runs on it, and this one does not. */
+const earlierNode = '26.0.0';
 
 const programOf = (host: Server, unit: string): Promise<string> =>
   host.run(`exe=/proc/$(systemctl show --value -p MainPID ${unit})/exe; readlink $exe; tail -c 16 $exe | tr -d '\\0'`);

@@ -20,13 +20,7 @@ const hasValidKit = ({ owner, invited, revoked }: Model['users'][string]): boole
 /** The two ways in which an edited plan reaches the store. */
 const ways = ['access-apply', 'deploy'];
 
-async function applyAccess(
-  { operator, site, model }: World,
-  way: string,
-  ...options: readonly string[]
-): Promise<void> {
-  // The previous release has to write DIR's files first.
-  if (model.version === 'released') await operator.complete(['apply', '--yes']);
+async function applyAccess({ operator, site }: World, way: string, ...options: readonly string[]): Promise<void> {
   await operator.complete(way === 'deploy' ? deployEditsArgs(site) : ['access', 'apply', '--yes', ...options]);
 }
 

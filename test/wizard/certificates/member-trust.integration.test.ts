@@ -12,7 +12,7 @@ import { canWrite, copyKit, exits, type KitCopy } from '../../support/kit-copies
 import { type ClusterOptions, plannedCluster } from '../../support/local-cluster.ts';
 import { freePort } from '../../support/ports.ts';
 import { quorate, runHere } from '../../support/quorate.ts';
-import { releasedMain } from '../../support/released.ts';
+import { commitOf090, releasedMain } from '../../support/released.ts';
 import { requires } from '../../support/required-tools.ts';
 import { shell } from '../../support/shell.ts';
 import { eventually } from '../../support/wait.ts';
@@ -75,7 +75,7 @@ for (const engine of bothEngines)
 for (const engine of bothEngines)
   test(`${engine}: a cluster of 0.9.0 trusts the root until an apply has asked`, async (t) => {
     const { cluster, pki, outsiders, run, importLine } = await setUp(t, { engine, count: 3 });
-    const released = await releasedMain();
+    const released = await releasedMain(commitOf090);
     // Otherwise the members would restart, to begin compacting.
     cluster.writePlan((text) => `${text}upkeep: { keepHistory: true }\n`);
     for (const line of [importLine, 'apply --live --yes']) {

@@ -5,7 +5,7 @@ import { engineOfRow } from '../../../support/engines.ts';
 import { asUser, isAllowed } from '../../../support/etcdctl.ts';
 import { plannedCluster } from '../../../support/local-cluster.ts';
 import { quorate } from '../../../support/quorate.ts';
-import { releasedMain } from '../../../support/released.ts';
+import { commitOf090, releasedMain } from '../../../support/released.ts';
 import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
@@ -33,7 +33,7 @@ for (const [row, [title, { edit, commands = [] }]] of Object.entries(states).ent
   for (const engine of [engineOfRow(row), engineOfRow(row + 1)].slice(0, row < 2 ? 2 : 1))
     test(`${engine}: a DIR of 0.9.0 with ${title} opens, and nobody's access changes`, async (t) => {
       const cluster = await plannedCluster(t, { engine });
-      const released = await releasedMain();
+      const released = await releasedMain(commitOf090);
       const exits = async (code: number, line: string, program?: string): Promise<string> => {
         const ended = await quorate([...line.split(' '), '--dir', cluster.dir], '', {}, program);
         t.is(ended.code, code, `${line}: ${ended.stdout}${ended.stderr}`);
