@@ -74,7 +74,7 @@ const { outputFiles: parts, metafile } = await build({
   chunkNames: '[hash]',
   plugins: [shortenLocals, requireHttp],
   // Native, loaded only where the program waits for a person, or not at all.
-  external: ['lmdb', 'bcrypt', '@node-rs/crc32', 'inquirer', '@grpc/proto-loader'],
+  external: ['lmdb', 'bcrypt', 'inquirer', '@grpc/proto-loader'],
   // Bundled CommonJS packages ask for Node's own modules with require().
   banner: {
     js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",

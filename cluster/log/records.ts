@@ -15,7 +15,7 @@
 // at its own offset: left-over bytes of other files, or an entry's data that looks like a record, are never taken for
 // records.
 
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { type Index, memberId, index as toIndex, term as toTerm } from '../numbers.ts';
 import type { EntryKind, HardState, SnapshotMetadata } from '../raft/types.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { basename, join } from 'node:path';
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import type { Disk, DiskFile } from '../disk.ts';
 import { ClusterError } from '../errors.ts';
 import { RecordBatch } from './batch.ts';

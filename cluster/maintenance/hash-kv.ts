@@ -1,4 +1,4 @@
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { type Revision, revision } from '../numbers.ts';
 import { type Change, Revisions } from '../store/index.ts';
 import { checkRevision } from '../store/keys/view.ts';

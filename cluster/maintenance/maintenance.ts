@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { type FileHandle, mkdir, open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { BoltWriter } from '../bolt/index.ts';
 import { ClusterError, hasCode, isDiskFull } from '../errors.ts';
 import { type Histogram, Metrics } from '../metrics.ts';
@@ -209,7 +209,7 @@ async function nameless(folder: string): Promise<FileHandle> {
 /** Writes a bbolt file, and returns its length. */
 export async function writeBuckets(file: FileHandle, buckets: readonly Bucket[]): Promise<number> {
   const write = async (bytes: Uint8Array, position: number): Promise<void> => {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const { bytesWritten } = await file.write(bytes, done, bytes.length - done, position + done);
       done += bytesWritten;
     }

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { BoltReader, digestBytes, type Row } from '../bolt/index.ts';
 import { ClusterError, messageOf } from '../errors.ts';
 import { type LeaseId, leaseId, type Revision, revision } from '../numbers.ts';

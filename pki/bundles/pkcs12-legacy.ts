@@ -1,6 +1,6 @@
 // The legacy encryption of PKCS #12 (RFC 7292 appendices B and C): 3DES, with a key that is derived from the password
 // with SHA-1. Node provides the cipher and the hash, but not the key derivation.
-import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
+import { createCipheriv, createHash, randomBytes } from 'node:crypto';
 
 /** The same iteration count as `openssl pkcs12 -legacy` uses. */
 export const legacyKdfIterations = 2048;
@@ -18,9 +18,6 @@ export function encryptLegacy(content: Uint8Array, password: string): LegacyEncr
   const cipher = createCipheriv('des-ede3-cbc', ...keyAndIv(password, salt, legacyKdfIterations));
   return { salt, encrypted: Buffer.concat([cipher.update(content), cipher.final()]) };
 }
-
-export const createLegacyDecipher = (password: string, salt: Buffer, iterations: number) =>
-  createDecipheriv('des-ede3-cbc', ...keyAndIv(password, salt, iterations));
 
 function keyAndIv(password: string, salt: Buffer, iterations: number): [key: Buffer, iv: Buffer] {
   const encoded = Buffer.from(`${password}\0`, 'utf16le').swap16();

@@ -1,12 +1,10 @@
-// Reads PKCS #12 (RFC 7292). It uses asn1js instead of our DER parser, because some tools write BER. The MAC is not
-// checked, because the key has to match its certificate, and callers verify the chain.
+// Reads PKCS #12 (RFC 7292), and explains why a file can't be used.
 
-import { createDecipheriv, createPrivateKey, type KeyObject, pbkdf2Sync } from 'node:crypto';
-import { type AsnType, Constructed, fromBER, Integer, ObjectIdentifier, OctetString, Primitive } from 'asn1js';
+import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { quote as shellWord } from 'shlex';
 import { PkiError } from '../errors.ts';
 import { type Certificate, keyMatchesCertificate, parseCertificate } from '../x509/certificate.ts';
-import { createLegacyDecipher } from './pkcs12-legacy.ts';
+import { parsePkcs12 } from './pkcs12-parse.ts';
 
 export interface Pkcs12Contents {
   readonly key: KeyObject;
@@ -14,47 +12,42 @@ export interface Pkcs12Contents {
   readonly certificates: readonly [Certificate, ...Certificate[]];
 }
 
-interface Source {
-  readonly where: string;
-  readonly password: string | undefined;
-}
+/** Enough for millions of iterations, also on a busy machine. */
+const defaultTimeoutMs = 30_000;
 
-type Value = AsnType | undefined;
+/**
+ * Without a MAC, an incorrect password shows as bad padding or, once in 256 times, as invalid ASN.1. A password with a
+ * null character is an invalid argument.
+ */
+const passwordErrors = /^ERR_(OSSL_(PKCS12_MAC_VERIFY_FAILURE|BAD_DECRYPT|ASN1_)|INVALID_ARG_VALUE)/;
 
-const oids = {
-  data: '1.2.840.113549.1.7.1',
-  keyBag: '1.2.840.113549.1.12.10.1.1',
-  shroudedKeyBag: '1.2.840.113549.1.12.10.1.2',
-  certificateBag: '1.2.840.113549.1.12.10.1.3',
-  tripleDes: '1.2.840.113549.1.12.1.3',
-  pbes2: '1.2.840.113549.1.5.13',
-  pbkdf2: '1.2.840.113549.1.5.12',
-} as const;
+/** The object identifiers of keyBag and pkcs8ShroudedKeyBag, in DER. */
+const keyBagTypes = /060b2a864886f70d010c0a010[12]/g;
 
-const aesBits: Readonly<Record<string, number>> = {
-  '2.16.840.1.101.3.4.1.2': 128,
-  '2.16.840.1.101.3.4.1.22': 192,
-  '2.16.840.1.101.3.4.1.42': 256,
-};
+/**
+ * Of several keys, OpenSSL returns the first, which may be another CA's. They can be counted without the password,
+ * because programs encrypt each key, but not the bag around it.
+ */
+const countKeyBags = (bytes: Buffer): number => bytes.toString('hex').match(keyBagTypes)?.length ?? 0;
 
-const hmacDigests: Readonly<Record<string, string>> = {
-  '1.2.840.113549.2.7': 'sha1',
-  '1.2.840.113549.2.9': 'sha256',
-  '1.2.840.113549.2.10': 'sha384',
-  '1.2.840.113549.2.11': 'sha512',
-};
-
-const maxIterations = 5_000_000;
-
-export function readPkcs12(bytes: Buffer, where: string, password: string | undefined): Pkcs12Contents {
-  const { keys, certificates } = readBags(bytes, { where, password });
-  const [key] = keys;
+export async function readPkcs12(
+  bytes: Buffer,
+  where: string,
+  password: string | undefined,
+  timeoutMs = defaultTimeoutMs,
+): Promise<Pkcs12Contents> {
+  const parsed = await parsePkcs12(bytes, password ?? '', timeoutMs);
+  if (parsed.outcome === 'failed') throw explainFailure(parsed, where, password);
+  if (parsed.outcome === 'timeout') {
+    const hint = 'export it again, with fewer iterations for its password';
+    throw new PkiError('key-unreadable', `${where} was not decrypted within ${timeoutMs / 1000} s`, { where, hint });
+  }
   const hint = 'export the CA again, with its certificate and its private key';
-  if (key === undefined || keys.length > 1)
-    throw new PkiError('key-unreadable', `${where} contains ${keys.length} private keys instead of one`, {
-      where,
-      hint,
-    });
+  const keyCount = parsed.keyPem === undefined ? 0 : countKeyBags(bytes);
+  if (parsed.keyPem === undefined || keyCount > 1)
+    throw new PkiError('key-unreadable', `${where} contains ${keyCount} private keys instead of one`, { where, hint });
+  const key = createPrivateKey(parsed.keyPem);
+  const certificates = parsed.certificates.map((each) => parseCertificate(Buffer.from(each, 'base64'), where));
   // Take the certificate that expires last, because the backup of a renewed CA has several for its key.
   const [own] = certificates
     .filter((each) => keyMatchesCertificate(key, each))
@@ -64,105 +57,25 @@ export function readPkcs12(bytes: Buffer, where: string, password: string | unde
   return { key, certificates: [own, ...certificates.filter((each) => each !== own)] };
 }
 
-function readBags(bytes: Buffer, source: Source) {
-  const { where } = source;
-  const keys: KeyObject[] = [];
-  const certificates: Certificate[] = [];
-  try {
-    const safes = children(parse(octets(unwrap(children(parse(bytes))[1]).content)));
-    for (const { type, content } of safes.flatMap((safe) => children(openSafe(safe, source))).map(unwrap)) {
-      if (type === oids.certificateBag) certificates.push(parseCertificate(octets(unwrap(content).content), where));
-      if (type === oids.keyBag) keys.push(toKey(content));
-      if (type === oids.shroudedKeyBag) keys.push(toKey(decrypt(children(content), source)));
-    }
-  } catch (cause) {
-    if (cause instanceof PkiError) throw cause;
-    const hint = 'copy it again in binary mode, or export it again';
-    throw new PkiError('key-unreadable', `${where} is a damaged PKCS#12 file`, { where, hint, cause });
-  }
-  return { keys, certificates };
-}
-
-function openSafe(safe: Value, source: Source): Value {
-  const { type, content } = unwrap(safe);
-  if (type === oids.data) return parse(octets(content));
-  const [, encryptedContentInfo] = children(content);
-  return decrypt(children(encryptedContentInfo).slice(1), source);
-}
-
-/** Decrypts and parses an encrypted safe or key. If no password was given, it tries the empty password. */
-function decrypt([algorithm, data]: readonly Value[], { where, password }: Source): Value {
-  const decipher = createDecipher(algorithm, password ?? '');
-  if (decipher === undefined) {
-    const hint = `convert it, and use ca.pem as certificate and key: openssl pkcs12 -legacy -in ${shellWord(where)} -out ca.pem`;
-    throw new PkiError('key-unreadable', `${where} is encrypted with an unsupported algorithm, such as RC2`, {
-      where,
-      hint,
-    });
-  }
-  const encrypted = octets(data);
-  try {
-    return parse(Buffer.concat([decipher.update(encrypted), decipher.final()]));
-  } catch (cause) {
+function explainFailure(
+  { code, message }: { readonly code: string; readonly message: string },
+  where: string,
+  password: string | undefined,
+): PkiError {
+  // Node.js quotes a password that is an invalid argument.
+  const cause = new Error(code === 'ERR_INVALID_ARG_VALUE' ? code : message);
+  if (passwordErrors.test(code)) {
     const hint = 'enter it at a terminal, or use --password-fd N or --password-env NAME';
     const details = { where, secret: 'password', hint, cause };
-    throw password === undefined
+    return password === undefined
       ? new PkiError('passphrase-needed', `${where} is encrypted, and there is no password`, details)
       : new PkiError('passphrase-wrong', `incorrect password for ${where}`, details);
   }
-}
-
-/** Returns a decipher for PBES2 with PBKDF2 and AES (RFC 8018), or for legacy 3DES. Undefined for other algorithms. */
-function createDecipher(algorithm: Value, password: string) {
-  const [scheme, parameters] = children(algorithm);
-  const [first, second] = children(parameters);
-  if (oid(scheme) === oids.tripleDes) return createLegacyDecipher(password, octets(first), iterations(second));
-  if (oid(scheme) !== oids.pbes2) return undefined;
-  const [derivation, derivationParameters] = children(first);
-  const [cipher, iv] = children(second);
-  const [salt, count, ...optional] = children(derivationParameters);
-  const hmac = optional.find((each) => each instanceof Constructed);
-  const digest = hmac === undefined ? 'sha1' : hmacDigests[oid(children(hmac)[0])];
-  const bits = aesBits[oid(cipher)];
-  if (oid(derivation) !== oids.pbkdf2 || digest === undefined || bits === undefined) return undefined;
-  const key = pbkdf2Sync(password, octets(salt), iterations(count), bits / 8, digest);
-  return createDecipheriv(`aes-${bits}-cbc`, key, octets(iv));
-}
-
-const toKey = (value: Value): KeyObject =>
-  createPrivateKey({ key: Buffer.from(value?.valueBeforeDecodeView ?? []), format: 'der', type: 'pkcs8' });
-
-/** Splits `SEQUENCE { type, [0] EXPLICIT content }`, the form of safes and bags. */
-function unwrap(value: Value): { readonly type: string; readonly content: Value } {
-  const [type, wrapped] = children(value);
-  return { type: oid(type), content: children(wrapped)[0] };
-}
-
-function parse(bytes: Buffer): Value {
-  const { offset, result } = fromBER(bytes);
-  if (offset !== bytes.length) throw new Error('invalid ASN.1');
-  return result;
-}
-
-function children(value: Value): readonly Value[] {
-  if (value instanceof Constructed) return value.valueBlock.value;
-  throw new Error('expected a sequence');
-}
-
-/** Returns the content of an octet string, joining the parts into which BER may split it. */
-function octets(value: Value): Buffer {
-  if (value instanceof OctetString) return Buffer.from(value.getValue());
-  if (value instanceof Primitive) return Buffer.from(value.valueBlock.valueHexView);
-  return Buffer.concat(children(value).map(octets));
-}
-
-function oid(value: Value): string {
-  if (value instanceof ObjectIdentifier) return value.getValue();
-  throw new Error('expected an object identifier');
-}
-
-function iterations(value: Value): number {
-  const count = value instanceof Integer ? Number(value.toBigInt()) : 0;
-  if (count >= 1 && count <= maxIterations) return count;
-  throw new Error('invalid iteration count');
+  if (code === 'ERR_CRYPTO_UNSUPPORTED_OPERATION') {
+    const hint = `convert it, and use ca.pem as certificate and key: openssl pkcs12 -legacy -in ${shellWord(where)} -out ca.pem`;
+    const what = `${where} is encrypted with an unsupported algorithm, such as RC2`;
+    return new PkiError('key-unreadable', what, { where, hint, cause });
+  }
+  const hint = 'copy it again in binary mode, or export it again';
+  return new PkiError('key-unreadable', `${where} is a damaged PKCS#12 file`, { where, hint, cause });
 }

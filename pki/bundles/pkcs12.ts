@@ -42,10 +42,10 @@ export async function createTruststore(options: TruststoreOptions): Promise<Buff
 }
 
 /**
- * Reads the key and the certificates of a PKCS #12 file. The first call loads asn1js.
+ * Reads the key and the certificates of a PKCS #12 file. If no password is given, it tries the empty one.
  * @throws {@link PkiError} `passphrase-needed` or `passphrase-wrong` if the password is missing or incorrect.
- * @throws {@link PkiError} `key-unreadable` if the file is damaged, has an unsupported cipher, or does not have exactly
- *   one key.
+ * @throws {@link PkiError} `key-unreadable` if the file is damaged, has an unsupported cipher, takes over 30 seconds to
+ *   decrypt, or does not have exactly one key.
  * @throws {@link PkiError} `certificate-unreadable` if there is no readable certificate for the key.
  */
 export async function openPkcs12(bytes: Buffer, where: string, password?: string): Promise<Pkcs12Contents> {

@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { encodeEtcdHardState, recordTypes } from './etcd-raft-files.ts';
 import { numberIn, readLastWalEntry, type WalRecord, walFiles, walRecords } from './etcd-wal.ts';
 

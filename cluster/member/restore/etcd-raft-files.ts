@@ -1,7 +1,7 @@
 // Encodes the write-ahead log and the Raft snapshot of a restored etcd member. The functions are pure. The field
 // numbers are those of etcd's walpb, snappb and raftpb.
 
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import { Writer } from 'protobufjs/minimal.js';
 import { type EtcdRaftState, memberJson } from '../../maintenance/index.ts';
 import { formatHexId, type MemberId } from '../../numbers.ts';

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from 'node:zlib';
 import test from 'ava';
 import { pageKinds, type Row, readPageHeader } from '../../../cluster/bolt/format.ts';
 import { ClusterError } from '../../../cluster/errors.ts';

@@ -220,9 +220,7 @@ async function packageFiles(
     });
     return prefixEntryPaths(destination, files);
   }
-  // Packages that napi-rs has built also name the C library.
-  const suffix = `-linux-${cpu}${manifest.name.startsWith('@node-rs/') ? '-gnu' : ''}`;
-  const forHosts = (name: string): string => name.replace(platformSuffix, suffix);
+  const forHosts = (name: string): string => name.replace(platformSuffix, `-linux-${cpu}`);
   const own = forHosts(manifest.name) === manifest.name ? listFileEntries(folder) : [];
   // This needs no npm, which an installation from the Debian package lacks.
   if (own.some(({ path }) => isPortable(path))) {

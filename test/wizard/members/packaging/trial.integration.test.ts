@@ -14,7 +14,7 @@ function without(lost: RegExp): Platform {
 
 test('a member runs from a complete release', (t) => t.notThrowsAsync(requireWorkingRelease(ownPlatform())));
 
-for (const lost of [/@node-rs\/crc32-linux/, /@lmdb\//, /bcrypt\/prebuilds/, /node_modules\/msgpackr\//])
+for (const lost of [/@lmdb\//, /bcrypt\/prebuilds/, /node_modules\/msgpackr\//])
   test(`a release without ${lost.source} is not written, although NODE_PATH has that package`, async (t) => {
     process.env.NODE_PATH = join(process.cwd(), 'node_modules');
     const path = join(temporaryFolder(t), 'quorate.tar.gz');
