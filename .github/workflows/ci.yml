@@ -19,7 +19,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
           cache: npm
       - run: npm ci
       - run: npm test
@@ -32,7 +32,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
           cache: npm
       - run: brew install openssl@3 && echo "$(brew --prefix openssl@3)/bin" >>"$GITHUB_PATH"
       - run: npm ci
@@ -101,7 +101,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
       - run: npm audit --include=dev
 
   # The other jobs use Debian's etcd. This one uses the version that new clusters get, downloaded as `deploy` does it.
@@ -117,7 +117,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
           cache: npm
       - run: npm ci
       - run: node scripts/default-etcd.ts "$RUNNER_TEMP/etcd" && echo "$RUNNER_TEMP/etcd" >>"$GITHUB_PATH"

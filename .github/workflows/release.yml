@@ -22,7 +22,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
       - run: npm ci
       - run: node scripts/latest-releases.ts
 
@@ -44,7 +44,7 @@ jobs:
       # This Node.js goes into the archive, the Debian package and the image.
       - uses: actions/setup-node@v7
         with:
-          node-version: 26
+          node-version: ^26.15
           check-latest: true
       - name: Compare the tag with the package's version
         run: test "$GITHUB_REF_NAME" = "v$(jq -r .version package.json)"

@@ -3,6 +3,7 @@ import { copyFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
+import { minNodeVersion } from '../../wizard/members/packaging/node-versions.ts';
 import { version } from '../../wizard/version.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import { execute } from '../support/programs.ts';
@@ -21,11 +22,18 @@ test('the version is printed without loading another file', async (t) => {
 });
 
 test('an older Node.js gets a sentence that names the oldest one that works', async (t) => {
-  const pretend = `Object.defineProperty(process, 'versions', { value: { ...process.versions, node: '24.24.0' } })`;
-  const flags = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`];
-  const { code, stderr } = await execute(process.execPath, [...flags, main, 'status']).catch((error) => error);
-  t.is(code, 1);
-  t.regex(stderr, /^error: Quorate needs Node\.js 26 or later, and this is v[\d.]+\n$/);
+  const runOn = (node: string) => {
+    const pretend = `Object.defineProperty(process.versions, 'node', { value: '${node}' })`;
+    const flags = ['--import', `data:text/javascript,${encodeURIComponent(pretend)}`];
+    return execute(process.execPath, [...flags, main, '--version']);
+  };
+  for (const node of ['24.24.0', '26.2.0', '26.14.9']) {
+    const { code, stderr } = await runOn(node).catch((error) => error);
+    t.is(code, 1, node);
+    t.regex(stderr, /^error: Quorate needs Node\.js 26\.15 or later, and this is v[\d.]+\n$/);
+  }
+  for (const node of ['26.15.0', '26.100.0', '27.0.0']) await t.notThrowsAsync(runOn(node), node);
+  t.is(JSON.parse(readFileSync(join(top, 'package.json'), 'utf8')).engines.node, `>=${minNodeVersion}`);
 });
 
 requires('groff').test('the manual page is roff without mistakes, and has every command', (t) => {

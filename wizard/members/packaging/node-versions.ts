@@ -9,7 +9,7 @@ export const isOlderVersion = (version: string, than: string): boolean =>
   version.localeCompare(than, 'en', { numeric: true }) < 0;
 
 /** The oldest that Quorate runs on: `engines` in package.json. */
-export const minNodeVersion = '26';
+export const minNodeVersion = '26.15';
 
 export const isSupportedNode = (version: string): boolean => !isOlderVersion(version, minNodeVersion);
 

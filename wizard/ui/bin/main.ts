@@ -9,9 +9,13 @@ declare const nodeVersionMin: string;
 
 const write = (stream: NodeJS.WriteStream, text: string): boolean => stream.write(`${text}\n`);
 
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const [majorMin = 0, minorMin = 0] = nodeVersionMin.split('.').map(Number);
+const isTooOld = major < majorMin || (major === majorMin && minor < minorMin);
+
 const [, , word = '', ...more] = process.argv;
 
-if (Number.parseInt(process.versions.node, 10) < Number(nodeVersionMin)) {
+if (isTooOld) {
   write(process.stderr, `error: Quorate needs Node.js ${nodeVersionMin} or later, and this is ${process.version}`);
   process.exitCode = 1;
 } else if (more.length === 0 && ['--version', '-V', '-v', 'version'].includes(word)) {

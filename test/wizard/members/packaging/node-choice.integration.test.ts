@@ -10,7 +10,7 @@ import { choosePlatform } from '../../../../wizard/members/packaging/platform.ts
 import type { InstalledRelease, ReleaseRequest } from '../../../../wizard/members/packaging/release.ts';
 import { version } from '../../../../wizard/version.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
-import { writeNodeMirror } from './node-mirror.ts';
+import { oldNodeVersion, writeNodeMirror } from './node-mirror.ts';
 
 /** Newer than any Node.js 26 that runs this test. */
 const patched: InstalledRelease = { id: '/opt/quorate/patched', version: version(), nodeVersion: '26.999.0' };
@@ -81,9 +81,15 @@ test.serial("a Node.js with a wrong checksum is an error, although this machine'
 
 test.serial('an outdated Node.js that is named is installed with a warning', async (t) => {
   const { folder, request, warnings } = await setUp(t);
-  writeNodeMirror(folder, '26.3.0', '/bin/true');
-  t.is((await includedRelease({ ...request, node: '26.3.0' })).nodeVersion, '26.3.0');
-  t.deepEqual(warnings, [`the release has the outdated Node.js 26.3.0; use ${defaultNodeVersion}`]);
+  writeNodeMirror(folder, oldNodeVersion, '/bin/true');
+  t.is((await includedRelease({ ...request, node: oldNodeVersion })).nodeVersion, oldNodeVersion);
+  t.deepEqual(warnings, [`the release has the outdated Node.js ${oldNodeVersion}; use ${defaultNodeVersion}`]);
+});
+
+test.serial('a Node.js whose minor version is too old is refused', async (t) => {
+  const { folder, request } = await setUp(t);
+  writeNodeMirror(folder, '26.14.0', '/bin/true');
+  await t.throwsAsync(includedRelease({ ...request, node: '26.14.0' }), { message: /26\.14\.0 is older than 26\.15/ });
 });
 
 test.serial('a binary is accepted as Node.js only if it is the running one, also through a link', async (t) => {

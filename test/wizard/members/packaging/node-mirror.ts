@@ -16,7 +16,8 @@ export function writeNodeMirror(folder: string, version: string, binary = proces
   return `${folder}/v${version}/node-v${version}-linux-${process.arch}.tar.gz`;
 }
 
-export const oldNodeVersion = '26.0.0';
+/** Supported, but older than the default. */
+export const oldNodeVersion = '26.15.0';
 
 /** For `node --require`: a binary of `writeNodeMirror` reports its appended version, and any other an outdated one. */
 export const versionImitation = `
