@@ -4,7 +4,7 @@
 
 import { type EffectivePermissions, noPermissions, subtractPermissions } from '../members/client/permissions.ts';
 import { type Plan, rootUserAndRole } from '../plan/plan.ts';
-import { parseExpiry, toPlanExpiry } from '../plan/until.ts';
+import { type Expiry, earlierEndDate, toPlanExpiry } from '../plan/until.ts';
 import type { DesiredAccess } from './desired/desired.ts';
 import { type AccessFacts, byName } from './desired/facts.ts';
 import { groupByUser } from './history/grants.ts';
@@ -40,10 +40,9 @@ function withEndDates(access: UsersAndRoles, datesOf: (user: string) => readonly
     return held.map((role) => {
       const granted = dates.find((grant) => grant.role === role)?.until;
       const ends = (stored.get(user) ?? []).flatMap((date) => (date.role === role ? date.endsAt : []));
-      if (granted !== undefined) ends.push(parseExpiry(granted));
-      const until = ends.length === 0 ? undefined : new Date(Math.min(...ends)).toISOString();
+      const until = earlierEndDate<Expiry>(granted, ...ends);
       const allowed = roles.get(role) ?? effectiveRolePermissions(access, role);
-      return { role, until: until && toPlanExpiry(until), allowed };
+      return { role, until: until === undefined ? undefined : toPlanExpiry(until), allowed };
     });
   };
   return { roles, users: new Map([...access.users].map(([user, held]) => [user, rolesOf(user, held)])) };

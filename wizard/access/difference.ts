@@ -9,7 +9,7 @@ import {
   unionPermissions,
 } from '../members/client/permissions.ts';
 import { rootUserAndRole } from '../plan/plan.ts';
-import { formatEndDate, formatExactEndDate, parseExpiry } from '../plan/until.ts';
+import { endsBefore, formatEndDate, formatExactEndDate } from '../plan/until.ts';
 import { formatNames, pluralize, quoteIfNeeded } from '../util/format.ts';
 import { groupsOf } from '../util/groups.ts';
 import type { AccessDifference } from './access-difference.ts';
@@ -26,9 +26,6 @@ interface Term {
   readonly allowed: EffectivePermissions;
 }
 
-export const endOf = (until: string | undefined): number =>
-  until === undefined ? Number.MAX_VALUE : parseExpiry(until);
-
 /** The roles that the store gives the user. */
 export const heldRoles = (facts: AccessFacts, user: string): readonly RoleReport[] =>
   (reportAccess(facts, true, [user])[0]?.grants ?? []).filter(({ state }) => state !== 'pending');
@@ -42,7 +39,7 @@ const allOf = (terms: readonly Term[]): EffectivePermissions =>
 function termsOf(roles: readonly DatedRole[] = []): readonly Term[] {
   return [...new Set(roles.map(({ until }) => until))].map((until) => {
     const own = allOf(roles.filter((role) => role.until === until));
-    const longer = allOf(roles.filter((role) => endOf(role.until) > endOf(until)));
+    const longer = allOf(roles.filter((role) => endsBefore(until, role.until)));
     return { until, allowed: subtractPermissions(own, longer) };
   });
 }

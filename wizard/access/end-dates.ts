@@ -9,6 +9,7 @@ import {
   parseEndDateRole,
   withTimeout,
 } from '#cluster';
+import { hasPassed } from '../plan/until.ts';
 import { mapConcurrent } from '../util/concurrent.ts';
 import { readAccess } from './live.ts';
 import { oweInStore } from './restarts/in-store.ts';
@@ -55,7 +56,7 @@ async function findOverdue(client: EtcdClient, passed: readonly EndDate[], signa
 export async function endPassedGrants(client: EtcdClient, now: Date, signal: AbortSignal): Promise<readonly EndDate[]> {
   const { auth } = client;
   const options = { signal, timeoutMs };
-  const passed = (await readEndDates(client, signal)).filter(({ endsAt }) => endsAt <= now.getTime());
+  const passed = (await readEndDates(client, signal)).filter(({ endsAt }) => hasPassed(endsAt, now));
   if (passed.length === 0) return [];
   const { overdue, losers } = await withTimeout(searchTimeoutMs, signal, (late) => findOverdue(client, passed, late));
   const revoke = async (date: EndDate): Promise<boolean> => {

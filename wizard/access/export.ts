@@ -33,7 +33,7 @@ export function toAccessDeclaration({ roles, users, people, dates = [] }: UsersA
   const untilOf = (name: string, held: readonly string[]) => {
     const entries = (datesByUser.get(name) ?? [])
       .filter(({ role }) => held.includes(role))
-      .map(({ role, endsAt }) => [role, toPlanExpiry(new Date(endsAt).toISOString())] as const);
+      .map(({ role, endsAt }) => [role, toPlanExpiry(endsAt)] as const);
     return entries.length === 0 ? {} : { until: Object.fromEntries(entries) };
   };
   const others = [...roles].filter(([name]) => name !== rootUserAndRole);

@@ -15,7 +15,7 @@ import {
 } from '../members/client/permissions.ts';
 import { entryPath, isMapping } from '../plan/differences.ts';
 import { roleSchema } from '../plan/schema.ts';
-import { grantExpiry, parseExpiry } from '../plan/until.ts';
+import { endOf, endsBefore, grantExpiry, parseExpiry } from '../plan/until.ts';
 
 // The plan file may have mistakes, so it is read as plain values, and what can't be understood is left as it is.
 
@@ -36,8 +36,9 @@ const rolesOf = (holder: Fields | undefined): readonly string[] => itemsOf(holde
 const dateOf = (holder: Fields | undefined, role: string): string | undefined =>
   grantExpiry({ roles: [], until: fieldsOf(holder?.until) as Record<string, string> }, role);
 
-const endOfRole = (holder: Fields | undefined, role: string): number =>
-  parseExpiry(String(dateOf(holder, role))) || Number.POSITIVE_INFINITY;
+/** The plan has not been validated, so an invalid date counts as none. */
+const endOfRole = (holder: Fields | undefined, role: string): Temporal.Instant =>
+  endOf(parseExpiry(String(dateOf(holder, role))));
 
 /** The access of one version of the plan. Its entries are those of the plan's value, and edits change that value. */
 class PlanAccess {
@@ -63,10 +64,10 @@ class PlanAccess {
   }
 
   /** What a holder may do until at least `end`. */
-  rightsUntil(path: string, end: number): EffectivePermissions {
+  rightsUntil(path: string, end: Temporal.Instant): EffectivePermissions {
     const holder = this.holders.get(path);
     return rolesOf(holder)
-      .filter((role) => endOfRole(holder, role) >= end)
+      .filter((role) => !endsBefore(endOfRole(holder, role), end))
       .map((role) => this.rightsOf(role))
       .reduce(unionPermissions, noPermissions);
   }
@@ -102,7 +103,7 @@ class Withdrawal {
       const taken = rolesOf(before).filter((role) => !rolesOf(after).includes(role));
       for (const role of taken) if (dateOf(holder, role) !== undefined) setDate(holder, role, undefined);
       const lost = rolesOf(before)
-        .filter((role) => endOfRole(before, role) > this.#now)
+        .filter((role) => endsBefore(this.#now, endOfRole(before, role)))
         .map((role) => this.#beyondOurs(this.#base.rightsOf(role), path, endOfRole(before, role)))
         .reduce(unionPermissions, noPermissions);
       for (const role of rolesOf(holder)) this.#withdraw(path, holder, role, lost, taken.length > 0);
@@ -110,7 +111,7 @@ class Withdrawal {
   }
 
   /** The part of these permissions that the command does not leave to the holder until `end`. */
-  #beyondOurs(permissions: EffectivePermissions, path: string, end: number): EffectivePermissions {
+  #beyondOurs(permissions: EffectivePermissions, path: string, end: Temporal.Instant): EffectivePermissions {
     return subtractPermissions(permissions, this.#ours.rightsUntil(path, end));
   }
 

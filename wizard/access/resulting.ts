@@ -1,6 +1,6 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
-import { type EndDateFormat, formatEndDate, noEndDate, parseExpiry, toPlanExpiry } from '../plan/until.ts';
+import { compareEnds, type EndDateFormat, formatEndDate, hasPassed, noEndDate, toPlanExpiry } from '../plan/until.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { quoteIfNeeded } from '../util/format.ts';
 import type { AccessFacts } from './desired/facts.ts';
@@ -41,7 +41,7 @@ function findLastEndDate(facts: AccessFacts, name: string, grants: readonly Role
   const lost = [...open.filter((grant) => hasEnded(grant, facts.now)), ...(lastTemporary ? [lastTemporary] : [])];
   const suspended = lost.filter(({ from }) => isAfterRemoval(facts.removals.get(name), from));
   const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
-  const until = dates.includes(undefined) ? undefined : dates.sort().at(-1);
+  const until = dates.sort(compareEnds).at(-1);
   return until && toPlanExpiry(until);
 }
 
@@ -55,8 +55,8 @@ export function resultingAccess(facts: AccessFacts, name: string): UserAccess {
     .filter(({ state }) => state !== 'pending')
     .map((grant) => ({ ...grant, permissions: rolePermissions(facts.store, grant.role) }));
   const end = findLastEndDate(facts, name, grants);
-  const hasPassed = end !== undefined && parseExpiry(end) <= facts.now.getTime();
-  return { name, roles, proposedUntil: hasPassed ? undefined : end, endedAt: hasPassed ? end : undefined };
+  const isOver = hasPassed(end, facts.now);
+  return { name, roles, proposedUntil: isOver ? undefined : end, endedAt: isOver ? end : undefined };
 }
 
 /**

@@ -10,6 +10,7 @@ import { pkiFolder } from '../dir/layout.ts';
 import { readAppliedPlan } from '../dir/plan-store.ts';
 import { enforcerOf, roleEnds } from '../plan/enforcer.ts';
 import type { Plan, User } from '../plan/plan.ts';
+import { endOf, endsBefore, hasPassed, isForever, isSameEnd } from '../plan/until.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import type { NextStep } from '../util/errors/hints.ts';
 import { quoteIfNeeded } from '../util/format.ts';
@@ -41,26 +42,26 @@ async function readLastExpiries({ dir, now }: Site, users: readonly User[]): Pro
   );
 }
 
-function findObstacle(user: User, ends: readonly number[], lastExpiry = 0): string | undefined {
+function findObstacle(user: User, ends: readonly Temporal.Instant[], lastExpiry = 0): string | undefined {
   if (user.password) return 'a password does not expire';
   if (user.key === 'existing') return 'Quorate has not issued their certificate';
-  if (new Set(ends).size > 1) return 'another of their roles lasts longer';
-  return lastExpiry > Math.min(...ends) ? 'they have a certificate that is valid for longer' : undefined;
+  if (endsBefore(ends[0], ends.at(-1))) return 'another of their roles lasts longer';
+  return lastExpiry > endOf(ends[0]).epochMilliseconds ? 'they have a certificate that is valid for longer' : undefined;
 }
 
 /** Lists the users whose access would outlast an end date. */
 export async function findUnenforcedDates(site: Site): Promise<readonly UnenforcedDate[]> {
   const { plan, now } = site;
   if (enforcerOf(plan) !== 'certificate') return [];
-  const futureEnds = (user: User): number[] => roleEnds(user).filter((end) => end > now().getTime());
-  const users = plan.access.users.filter((user) => futureEnds(user).some(Number.isFinite));
+  const futureEnds = (user: User) => roleEnds(user).filter((end) => !hasPassed(end, now()));
+  const users = plan.access.users.filter((user) => futureEnds(user).some((end) => !isForever(end)));
   const expiries = users.length === 0 ? [] : await readLastExpiries(site, users);
   return users.flatMap((user, position) => {
     const ends = futureEnds(user);
     const obstacle = findObstacle(user, ends, expiries[position]);
     if (obstacle === undefined) return [];
     const what = `the end date of ${quoteIfNeeded(user.name)} can't be enforced: on this etcd only a certificate can end access, and ${obstacle}`;
-    return { user: user.name, endsAt: Math.min(...ends), what };
+    return { user: user.name, endsAt: endOf(ends[0]).epochMilliseconds, what };
   });
 }
 
@@ -77,7 +78,7 @@ async function readAccepted(site: Site): Promise<(date: UnenforcedDate) => boole
   const { state } = await readRecord(dir);
   if (state === 'missing' || state === 'damaged') {
     const grants = activeGrants(await openHistoryFile(dir).read());
-    return ({ user, endsAt }) => grants.some((each) => each.user === user && Date.parse(each.until ?? '') === endsAt);
+    return ({ user, endsAt }) => grants.some((each) => each.user === user && isSameEnd(each.until, endsAt));
   }
   const plan = await readAppliedPlan(dir);
   const applied = plan === undefined ? [] : await findUnenforcedDates({ ...site, plan });

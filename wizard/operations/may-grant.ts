@@ -1,12 +1,12 @@
 // Which commands need the newest copy of DIR. From an outdated one, they could give back access that was revoked.
 
-import { endOf } from '../access/difference.ts';
 import { readLiveAccess } from '../access/drift.ts';
 import { formatPermissions } from '../access/format-keys.ts';
 import { toPasswordChanges } from '../access/passwords.ts';
 import { previewAccess } from '../access/preview.ts';
 import { withPendingEdits } from '../dir/plan-store.ts';
 import { reopenWorkspace, type Workspace } from '../members/workspace.ts';
+import { endsBefore } from '../plan/until.ts';
 
 const grantsNothing = ['doctor', 'member remove', 'monitoring'];
 
@@ -22,7 +22,7 @@ async function exceedsStore(applied: Workspace): Promise<boolean> {
       ({ gained, redated, password }) =>
         gained.length > 0 ||
         password === 'set' ||
-        redated.some(({ until, previousUntil }) => endOf(until) > endOf(previousUntil)),
+        redated.some(({ until, previousUntil }) => endsBefore(previousUntil, until)),
     )
   );
 }

@@ -1,7 +1,7 @@
 // Decides what ends a role at its end date. Pure.
 
 import { hasHostUpkeep, type Plan, type User } from './plan.ts';
-import { grantExpiry, parseExpiry } from './until.ts';
+import { compareEnds, endOf, grantExpiry, isForever } from './until.ts';
 
 /**
  * - `store`: the leader of the included store
@@ -19,17 +19,13 @@ export function enforcerOf(plan: Plan): Enforcer {
   return plan.portal === undefined ? 'certificate' : 'portal';
 }
 
-/** When each of a user's roles ends, in Unix milliseconds. Infinity stands for a permanent role. */
-export const roleEnds = (user: User): readonly number[] =>
-  user.roles.map((role) => {
-    const until = grantExpiry(user, role);
-    return until === undefined ? Number.POSITIVE_INFINITY : parseExpiry(until);
-  });
+/** When each of a user's roles ends, the earliest first. */
+export const roleEnds = (user: User): readonly Temporal.Instant[] =>
+  user.roles.map((role) => endOf(grantExpiry(user, role))).sort(compareEnds);
 
 /** The last second in which the user's certificate may be valid. Undefined if no end date limits it. */
 export function certificateLimit(plan: Plan, user: User): Date | undefined {
-  const end = Math.max(...roleEnds(user));
-  return enforcerOf(plan) === 'certificate' && Number.isFinite(end)
-    ? new Date(Math.floor(end / 1000) * 1000 - 1000)
-    : undefined;
+  const end = enforcerOf(plan) === 'certificate' ? roleEnds(user).at(-1) : undefined;
+  if (end === undefined || isForever(end)) return undefined;
+  return new Date(end.round({ smallestUnit: 'second', roundingMode: 'floor' }).epochMilliseconds - 1000);
 }

@@ -1,3 +1,8 @@
+// The end date of a grant: a date (inclusive, in UTC), or a time with its zone. It is parsed, compared and formatted as
+// a `Temporal.Instant`, the first moment without the grant. Records keep the form in which they are stored, because an
+// instant can't be cloned or compared by value.
+
+import assert from 'node:assert/strict';
 import type { EndDate } from '#cluster';
 import { dayMs } from '#pki';
 import { command } from '../util/errors/hints.ts';
@@ -5,36 +10,80 @@ import { usageError } from '../util/errors/usage.ts';
 import { quoteValue } from '../util/format.ts';
 import type { ValidationRule } from './rules.ts';
 
-// The expiry of a grant: a date (inclusive, in UTC), or a time with its zone.
+/** An instant, a text of the plan or the history, or the store's Unix milliseconds. Undefined is permanent access. */
+export type Expiry = Temporal.Instant | string | number | undefined;
 
 const pattern = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
 
-/** The first moment without the grant, in milliseconds; NaN for an invalid text. */
-export function parseExpiry(until: string): number {
-  const [, day, time] = pattern.exec(until) ?? [];
-  const midnight = Date.parse(`${day}T00:00Z`);
-  // Date.parse parses February 30 as a day in March.
-  if (Number.isNaN(midnight) || !new Date(midnight).toISOString().startsWith(`${day}`)) return Number.NaN;
-  return time === undefined ? midnight + dayMs : Date.parse(until);
+/** The last day of 9999 ends a millisecond early, because the history's years have four digits. */
+const latestMs = Date.UTC(10_000, 0) - 1;
+
+/** The end of permanent access. It is later than every end date. */
+const forever = Temporal.Instant.fromEpochMilliseconds(8.64e15);
+
+/** Whether the calendar has this day, which is written as YYYY-MM-DD. */
+export function isCalendarDay(day: string): boolean {
+  try {
+    return Temporal.PlainDate.from(day).toString() === day;
+  } catch {
+    return false;
+  }
 }
 
+/** Parses a last day in UTC, or a time with its zone. Returns undefined for any other text. */
+export function parseExpiry(until: string): Temporal.Instant | undefined {
+  const [, day = '', time] = pattern.exec(until) ?? [];
+  if (!isCalendarDay(day)) return undefined;
+  // Plans may have 24:00, which Temporal refuses, but not 18:00:60, which it accepts.
+  const ms = Date.parse(until) + (time === undefined ? dayMs : 0);
+  return Number.isNaN(ms) ? undefined : Temporal.Instant.fromEpochMilliseconds(Math.min(ms, latestMs));
+}
+
+/** Returns the instant of an end date that has been validated. */
+export function endOf(until: Expiry): Temporal.Instant {
+  if (typeof until === 'number') return Temporal.Instant.fromEpochMilliseconds(until);
+  if (typeof until !== 'string') return until ?? forever;
+  return parseExpiry(until) ?? assert.fail(`${until} is not an end date`);
+}
+
+export const isForever = (end: Temporal.Instant): boolean => end.epochMilliseconds === forever.epochMilliseconds;
+
+/** Sorts the earlier end date first, and permanent access last. */
+export const compareEnds = (a: Expiry, b: Expiry): number => endOf(a).epochMilliseconds - endOf(b).epochMilliseconds;
+
+export const endsBefore = (a: Expiry, b: Expiry): boolean => compareEnds(a, b) < 0;
+
+export const isSameEnd = (a: Expiry, b: Expiry): boolean => compareEnds(a, b) === 0;
+
+export const hasPassed = (until: Expiry, now: Date): boolean => endOf(until).epochMilliseconds <= now.getTime();
+
+/** Returns the earliest of these end dates, as it was given, or undefined if there is none. */
+export const earlierEndDate = <Until extends Expiry>(...dates: readonly Until[]): Until | undefined =>
+  dates.toSorted(compareEnds)[0];
+
+/** Returns the spelling of the history and the portal's records, such as `2027-04-01T00:00:00.000Z`. */
+export const toHistoryExpiry = (until: NonNullable<Expiry>): string =>
+  endOf(until).toString({ smallestUnit: 'millisecond' });
+
 /** Returns the shortest spelling of an end date: only the last day, if the grant ends at midnight in UTC. */
-export function toPlanExpiry(until: string): string {
-  const end = parseExpiry(until);
-  if (end % dayMs === 0) return new Date(end - dayMs).toISOString().slice(0, 10);
-  return new Date(end).toISOString().replace('.000Z', 'Z');
+export function toPlanExpiry(until: NonNullable<Expiry>): string {
+  const end = endOf(until);
+  const isWholeDay = end.epochMilliseconds % dayMs === 0 || end.epochMilliseconds === latestMs;
+  if (isWholeDay) return end.subtract({ milliseconds: 1 }).toString().slice(0, 10);
+  return toHistoryExpiry(end).replace('.000Z', 'Z');
 }
 
 /** `2027-03-31` for a last day, otherwise `2027-03-31 18:00 UTC`, with seconds if it has any. */
-export function formatExactEndDate(until: string): string {
+export function formatExactEndDate(until: NonNullable<Expiry>): string {
   const text = toPlanExpiry(until);
   return text.includes('T') ? `${text.slice(0, 19).replace('T', ' ').replace(/:00$/, '')} UTC` : text;
 }
 
 /** Like `formatExactEndDate`, but without the time if the date is more than a week away. */
-export function formatEndDate(until: string): string {
-  const exact = formatExactEndDate(until);
-  return Math.abs(parseExpiry(until) - Date.now()) > 7 * dayMs ? exact.slice(0, 10) : exact;
+export function formatEndDate(until: NonNullable<Expiry>): string {
+  const end = endOf(until);
+  const exact = formatExactEndDate(end);
+  return Math.abs(end.epochMilliseconds - Date.now()) > 7 * dayMs ? exact.slice(0, 10) : exact;
 }
 
 export type EndDateFormat = typeof formatEndDate;
@@ -46,7 +95,7 @@ function expiryHint(value: string): string {
 }
 
 export const expiryRule: ValidationRule<string> = (value) =>
-  Number.isNaN(parseExpiry(value))
+  parseExpiry(value) === undefined
     ? { what: `${quoteValue(value)} is not a date`, hint: expiryHint(value) }
     : undefined;
 
@@ -87,10 +136,6 @@ export function refuseAmbiguousDuration(option: string, text: string): void {
   if (ambiguity !== undefined) throw usageError(`${option} ${ambiguity}`);
 }
 
-/** Returns the earliest of these end dates. Undefined stands for permanent access. */
-export const earlierEndDate = (...dates: readonly (string | undefined)[]): string | undefined =>
-  dates.flatMap((until) => until ?? []).toSorted((a, b) => parseExpiry(a) - parseExpiry(b))[0];
-
 /** The end date of a permanent role. */
 export const noEndDate = 'never';
 
@@ -111,7 +156,7 @@ export function resolveEndDate(option: string, until: string | undefined, now: D
   const date = Number.isNaN(duration) ? until : new Date(now.getTime() + duration).toISOString().replace(/\.\d+/, '');
   const finding = expiryRule(date);
   if (finding !== undefined) throw usageError(`${option}: ${finding.what}`, `${finding.hint}, 8h, 30d, 6mo`);
-  if (parseExpiry(date) <= now.getTime())
+  if (hasPassed(date, now))
     throw usageError(`${option} ${until} is in the past`, `${command('user revoke')} ends a role now`);
   return date;
 }
@@ -130,13 +175,13 @@ export const plannedEndDates = (users: readonly (Holder & { readonly name: strin
   users.flatMap((user) =>
     [...new Set(user.roles)].flatMap((role) => {
       const until = grantExpiry(user, role);
-      return until === undefined ? [] : { user: user.name, role, endsAt: parseExpiry(until) };
+      return until === undefined ? [] : { user: user.name, role, endsAt: endOf(until).epochMilliseconds };
     }),
   );
 
 /** The roles that have not expired. */
 export const activeRoles = (user: Holder, now: Date): readonly string[] =>
-  user.roles.filter((role) => !(parseExpiry(grantExpiry(user, role) ?? '') <= now.getTime()));
+  user.roles.filter((role) => !hasPassed(grantExpiry(user, role), now));
 
 /** The same end date for each role, as a user's `until`. */
 export const endDatesOf = (roles: readonly string[], until: string | undefined): Readonly<Record<string, string>> =>

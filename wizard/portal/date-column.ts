@@ -1,5 +1,6 @@
 // Reads a spreadsheet's column of dates, in every spelling that has one meaning.
 
+import { isCalendarDay } from '../plan/until.ts';
 import { fullYear, spreadsheetDay } from './spreadsheet-dates.ts';
 
 /** The languages whose names of months and weekdays are recognised. */
@@ -50,8 +51,7 @@ function isWeekday(word: string): boolean {
 function isoDay(year = '', month: string | number = '', day = ''): string[] {
   if (!/^(\d\d){1,2}$/.test(year) || day.length > 2) return [];
   const text = `${fullYear(Number(year))}-${String(month).padStart(2, '0')}-${day.padStart(2, '0')}`;
-  const time = Date.parse(`${text}T00:00Z`);
-  return !Number.isNaN(time) && new Date(time).toISOString().startsWith(text) ? [text] : [];
+  return isCalendarDay(text) ? [text] : [];
 }
 
 /** Removes what does not affect the day: a weekday, and a time that only marks the start or the end of the day. */

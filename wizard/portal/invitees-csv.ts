@@ -8,9 +8,9 @@ import { userNameRule } from '../plan/rules.ts';
 import {
   describeAmbiguousDuration,
   expiryRule,
+  hasPassed,
   noEndDate,
   parseDuration,
-  parseExpiry,
   resolveEndDate,
 } from '../plan/until.ts';
 import { WizardError } from '../util/errors/errors.ts';
@@ -279,7 +279,7 @@ function mistakeOf(
   if (finding !== undefined) return [finding.what, finding.hint ?? []].flat().join('; ');
   if (until === undefined) return undefined;
   if (expiryRule(until) !== undefined) return `${expiryRule(until)?.what}; format the column as YYYY-MM-DD`;
-  return parseExpiry(until) <= now.getTime() && !users.has(name) ? `${until} is in the past` : undefined;
+  return hasPassed(until, now) && !users.has(name) ? `${until} is in the past` : undefined;
 }
 
 /**

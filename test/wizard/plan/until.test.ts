@@ -1,5 +1,12 @@
 import test from 'ava';
-import { resolveEndDate } from '../../../wizard/plan/until.ts';
+import {
+  compareEnds,
+  hasPassed,
+  parseExpiry,
+  resolveEndDate,
+  toHistoryExpiry,
+  toPlanExpiry,
+} from '../../../wizard/plan/until.ts';
 
 const now = new Date('2030-01-31T12:00:00Z');
 
@@ -24,3 +31,32 @@ for (const [text, expected] of Object.entries(durations))
     if (expected instanceof RegExp) t.throws(resolve, { code: 'usage', message: expected });
     else t.is(resolve(), expected);
   });
+
+const spellings: Readonly<Record<string, readonly [history: string, plan: string] | undefined>> = {
+  '2030-01-31': ['2030-02-01T00:00:00.000Z', '2030-01-31'],
+  '2032-02-29': ['2032-03-01T00:00:00.000Z', '2032-02-29'],
+  '2030-01-31T18:00+01:00': ['2030-01-31T17:00:00.000Z', '2030-01-31T17:00:00Z'],
+  '2030-01-31T24:00Z': ['2030-02-01T00:00:00.000Z', '2030-01-31'],
+  '2030-01-31T18:00:00.1239999999Z': ['2030-01-31T18:00:00.123Z', '2030-01-31T18:00:00.123Z'],
+  '9999-12-31': ['9999-12-31T23:59:59.999Z', '9999-12-31'],
+  '2030-02-29': undefined,
+  '2030-01-31T18:00': undefined,
+  '2030-01-31T18:00:60Z': undefined,
+  '2030-01-31 18:00Z': undefined,
+  '2030-01-31T18:00Z[UTC]': undefined,
+};
+
+for (const [text, expected] of Object.entries(spellings))
+  test(`the text ${text} is ${expected === undefined ? 'no end date' : `stored as ${expected[0]}`}`, (t) => {
+    const end = parseExpiry(text);
+    t.deepEqual(end && [toHistoryExpiry(end), toPlanExpiry(toHistoryExpiry(end))], expected);
+  });
+
+test('end dates are compared by their instant, whatever their form', (t) => {
+  const ordered = ['2030-01-31T13:00+02:00', now.getTime(), '2030-01-31T12:00:00.001Z', '2030-01-31', undefined];
+  t.deepEqual(ordered.toReversed().sort(compareEnds), ordered);
+  t.deepEqual(
+    ordered.map((until) => hasPassed(until, now)),
+    [true, true, false, false, false],
+  );
+});

@@ -1,13 +1,12 @@
 // Decides which end dates the store should have. The functions are pure.
 
 import { type EndDate, endDateRole } from '#cluster';
+import { type Expiry, earlierEndDate, endOf, isSameEnd } from '../../plan/until.ts';
 import { groupByUser } from '../history/grants.ts';
 import type { UsersAndRoles } from '../users-and-roles.ts';
 import type { AccessFacts } from './facts.ts';
 import type { AccessFilter } from './filter.ts';
-import { type Grant, hasEnded, type ResolvedUser } from './user.ts';
-
-const endOfGrant = ({ until }: Grant): number => (until === undefined ? Number.POSITIVE_INFINITY : Date.parse(until));
+import { hasEnded, type ResolvedUser } from './user.ts';
 
 /** Whether the plan may postpone or remove the date that the store has for a role. */
 const mayExtend = ({ plan, redated }: AccessFacts, name: string, role: string): boolean =>
@@ -24,15 +23,15 @@ function datesOfRole(
   role: string,
   stored: readonly number[],
   willHold: boolean,
-): readonly number[] {
+): readonly Expiry[] {
   const grant = grants.find((each) => each.role === role);
   const holds = facts.store.users.get(name)?.includes(role) === true;
   // The portal learns of the plan's grants only after DIR has stored them, so it leaves their dates alone.
   if (facts.plan === undefined && (grant?.source ?? 'plan') === 'plan') return holds && !willHold ? [] : stored;
   if (grant === undefined) return willHold ? stored : [];
-  if (grant.source !== 'plan') return hasEnded(grant, facts.now) ? [] : [endOfGrant(grant)];
+  if (grant.source !== 'plan') return hasEnded(grant, facts.now) ? [] : [grant.until];
   if (!willHold) return [];
-  return [Math.min(endOfGrant(grant), ...(holds && !mayExtend(facts, name, role) ? stored : []))];
+  return [earlierEndDate<Expiry>(grant.until, ...(holds && !mayExtend(facts, name, role) ? stored : []))];
 }
 
 /**
@@ -53,8 +52,8 @@ export function desiredDates(
     return [...new Set([...grants, ...dates].map(({ role }) => role))].flatMap((role) => {
       const present = dates.flatMap((date) => (date.role === role ? date.endsAt : []));
       return datesOfRole(facts, user, role, present, target.get(name)?.includes(role) === true)
-        .filter(Number.isFinite)
-        .map((endsAt) => ({ user: name, role, endsAt }));
+        .filter((until) => until !== undefined)
+        .map((until) => ({ user: name, role, endsAt: endOf(until).epochMilliseconds }));
     });
   });
   // If all users are selected, the other dates are those of users who no longer exist.
@@ -66,13 +65,13 @@ export const lacksEndDate = ({ grants }: ResolvedUser, stored: readonly EndDate[
   grants.some((grant) => {
     if (grant.source === 'plan' || hasEnded(grant, now)) return false;
     const ends = stored.flatMap(({ role, endsAt }) => (role === grant.role ? endsAt : []));
-    return Math.min(...ends) !== endOfGrant(grant);
+    return !isSameEnd(earlierEndDate(...ends), grant.until);
   });
 
 /** Whether the target has an end date that neither the store nor the history has. */
 export function setsEndDate({ store, log }: AccessFacts, { dates = [] }: UsersAndRoles): boolean {
   const stored = new Set(store.dates?.map(endDateRole));
   const isLogged = ({ user, role, endsAt }: EndDate): boolean =>
-    log.users.get(user)?.open.some((grant) => grant.role === role && Date.parse(grant.until ?? '') === endsAt) === true;
+    log.users.get(user)?.open.some((grant) => grant.role === role && isSameEnd(grant.until, endsAt)) === true;
   return dates.some((date) => !stored.has(endDateRole(date)) && !isLogged(date));
 }

@@ -1,7 +1,7 @@
 // Reports the access that is in effect, for user lists, the portal's pages and `quorate status`. The functions are
 // pure.
 
-import { formatEndDate } from '../../plan/until.ts';
+import { earlierEndDate, formatEndDate, hasPassed, toHistoryExpiry } from '../../plan/until.ts';
 import type { GrantSource } from '../history/events.ts';
 import type { Owner } from '../history/log.ts';
 import { existsAmong } from './desired.ts';
@@ -37,7 +37,8 @@ export interface UserReport {
 /** The end date of a role that only the store has, as after a restore with `--keep-users`. */
 function storedEndDate({ store }: AccessFacts, user: string, role: string): string | undefined {
   const ends = (store.dates ?? []).flatMap((date) => (date.user === user && date.role === role ? date.endsAt : []));
-  return ends.length === 0 ? undefined : new Date(Math.min(...ends)).toISOString();
+  const end = earlierEndDate(...ends);
+  return end === undefined ? undefined : toHistoryExpiry(end);
 }
 
 function heldRole(facts: AccessFacts, user: ResolvedUser, role: string): RoleReport {
@@ -53,7 +54,7 @@ function heldRole(facts: AccessFacts, user: ResolvedUser, role: string): RoleRep
   const source = (open?.source ?? (isBehind || last === 'request' ? last : undefined) ?? 'store') as GrantSource;
   if (source !== 'store') return { role, source, until: open?.until, state: 'overdue' };
   const until = open?.until ?? storedEndDate(facts, user.name, role);
-  return { role, source, until, state: hasEnded({ until }, now) ? 'overdue' : 'active' };
+  return { role, source, until, state: hasPassed(until, now) ? 'overdue' : 'active' };
 }
 
 /**

@@ -1,5 +1,6 @@
 // Derives from the access history who had which role, and when. The functions are pure.
 
+import { hasPassed } from '../../plan/until.ts';
 import type { AccessEvent, AccessHistory } from './events.ts';
 
 /** A period in which a user had a role. A change of the grant's end date or source starts a new period. */
@@ -64,8 +65,7 @@ export function groupByUser<Item extends { readonly user: string }>(items: Itera
 export const activeGrants = (history: AccessHistory): readonly RoleGrant[] =>
   grantsFromHistory(history).filter(({ to }) => to === undefined);
 
-export const isOverdue = ({ until, to }: RoleGrant, now: Date): boolean =>
-  to === undefined && until !== undefined && Date.parse(until) <= now.getTime();
+export const isOverdue = ({ until, to }: RoleGrant, now: Date): boolean => to === undefined && hasPassed(until, now);
 
 /** Whether the user had the role at any time from `start` up to, but not including, `end`. */
 export const wasHeldDuring = ({ from, to }: RoleGrant, start: number, end: number): boolean =>

@@ -2,6 +2,7 @@
 // The functions are pure.
 
 import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.ts';
+import { endsBefore } from '../../plan/until.ts';
 import type { AccessEvent, AccessHistory } from './events.ts';
 import { grantsFromHistory, type RoleGrant } from './grants.ts';
 
@@ -118,11 +119,12 @@ const togetherMs = 10_000;
 function noteLastTemporary(users: ReadonlyMap<string, Draft>, grants: readonly RoleGrant[]): void {
   const lastGrants = new Map(grants.map((grant) => [`${grant.user}\0${grant.role}`, grant]));
   for (const grant of lastGrants.values()) {
-    const { to, until = '' } = grant;
+    const { to, until } = grant;
     const user = users.get(grant.user);
     if (to === undefined || user?.lastLost?.to === undefined) continue;
     const isTogether = Date.parse(user.lastLost.to) - Date.parse(to) < togetherMs;
-    if (isTogether && until > (user.lastTemporary?.until ?? '')) user.lastTemporary = grant;
+    const isLater = user.lastTemporary === undefined || endsBefore(user.lastTemporary.until, until);
+    if (isTogether && until !== undefined && isLater) user.lastTemporary = grant;
   }
 }
 

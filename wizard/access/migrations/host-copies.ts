@@ -10,6 +10,7 @@ import { readTextIfPresent } from '#pki';
 import { memberFolder, upkeepFiles } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { hasHostUpkeep } from '../../plan/plan.ts';
+import { endOf } from '../../plan/until.ts';
 import { eventSchema } from '../history/events.ts';
 import type { HistorySummary } from '../history/log.ts';
 import { takeSteps } from '../reconcile.ts';
@@ -40,7 +41,7 @@ export async function importHostCopy(client: EtcdClient, privateKey: string, sig
   const phase = grants.flatMap(({ user, role = '', until }) =>
     until === undefined || dated.has(JSON.stringify([user, role]))
       ? []
-      : [[{ does: 'add-role', role: endDateRole({ user, role, endsAt: Date.parse(until) }) } as const]],
+      : [[{ does: 'add-role', role: endDateRole({ user, role, endsAt: endOf(until).epochMilliseconds }) } as const]],
   );
   await takeSteps({ auth, phases: [phase], passwordOf: async () => undefined, progress: () => {}, signal });
   await client.delete(hostKeysRecord, storeCallOptions);

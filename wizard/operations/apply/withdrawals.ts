@@ -4,7 +4,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
 import { bootstrapUsersAndRoles } from '../../access/bootstrap.ts';
 import { byName } from '../../access/desired/facts.ts';
-import { endOf } from '../../access/difference.ts';
 import { effectiveRolePermissions, effectiveUserPermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
 import { readRecord } from '../../dir/applied-plan.ts';
 import { parseOwnPlan, readAppliedPlan } from '../../dir/plan-store.ts';
@@ -13,7 +12,7 @@ import { withRootClient } from '../../members/client/client.ts';
 import { coversPermissions, intersectPermissions } from '../../members/client/permissions.ts';
 import { openWorkspace, type Workspace } from '../../members/workspace.ts';
 import type { Plan, User } from '../../plan/plan.ts';
-import { grantExpiry } from '../../plan/until.ts';
+import { endsBefore, grantExpiry } from '../../plan/until.ts';
 import { replaceAt, withValue } from '../../plan/yaml-edit.ts';
 import { readYamlValue } from '../../plan/yaml-text.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -27,7 +26,7 @@ export function findLosers(applied: Plan, plan: Plan, now: Date): readonly strin
   const loses = (user: User): boolean => {
     const entry = planned.get(user.name);
     if (entry === undefined || (user.password && !entry.password)) return true;
-    if (user.roles.some((role) => endOf(grantExpiry(entry, role)) < endOf(grantExpiry(user, role)))) return true;
+    if (user.roles.some((role) => endsBefore(grantExpiry(entry, role), grantExpiry(user, role)))) return true;
     return !coversPermissions(effectiveUserPermissions(after, user.name), effectiveUserPermissions(before, user.name));
   };
   return applied.access.users.filter(loses).map(({ name }) => name);
@@ -75,7 +74,7 @@ export function findKeptGrants(applied: Plan, plan: Plan, now: Date): ReadonlyMa
     const roles = needsNewRoles ? entry.roles : entry.roles.filter((role) => user.roles.includes(role));
     const dates = roles.flatMap((role) => {
       const [old, wanted] = [grantExpiry(user, role), grantExpiry(entry, role)];
-      const until = !needsNewRoles && endOf(old) < endOf(wanted) ? old : wanted;
+      const until = !needsNewRoles && endsBefore(old, wanted) ? old : wanted;
       return until === undefined ? [] : [[role, until] as const];
     });
     const password = user.password && entry.password;

@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { hasCode } from '#cluster';
 import { changeTimeOf, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { applyAccessAtStart } from '../../access/at-start.ts';
-import { hasEnded } from '../../access/desired/user.ts';
 import { readDeclaredAccess } from '../../access/ever-declared.ts';
 import { openHistoryFile } from '../../access/history/file.ts';
 import { Journal, journalFolderIn } from '../../access/records/journal.ts';
@@ -23,7 +22,7 @@ import { waitUntilReady } from '../../members/runtime/local/ready.ts';
 import type { MemberFault } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { type Member, quorumSize, usersOf } from '../../plan/plan.ts';
-import { plannedEndDates } from '../../plan/until.ts';
+import { hasPassed, plannedEndDates } from '../../plan/until.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
@@ -47,8 +46,8 @@ async function fingerprintAccess({ plan, dir }: Workspace, now: Date): Promise<s
     plan.portal?.signIn,
     [...declared.roles, ...declared.users],
     (await recordedRoster(dir))?.removed,
-    histories.map((events) => [events.length, events.filter(({ until }) => hasEnded({ until }, now)).length]),
-    plannedEndDates(plan.access.users).filter(({ endsAt }) => endsAt <= now.getTime()).length,
+    histories.map((events) => [events.length, events.filter(({ until }) => hasPassed(until, now)).length]),
+    plannedEndDates(plan.access.users).filter(({ endsAt }) => hasPassed(endsAt, now)).length,
     await mapConcurrent(withPassword, ({ name }) => changeTimeOf(join(dir, kitFiles(name).password))),
   ];
   return hash('sha256', JSON.stringify(facts));

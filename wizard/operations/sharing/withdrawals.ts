@@ -2,7 +2,6 @@
 // apply would give it back.
 
 import { byName } from '../../access/desired/facts.ts';
-import { endOf } from '../../access/difference.ts';
 import { openHistoryFile } from '../../access/history/file.ts';
 import { type HistorySummary, summarizeHistory, unloggedUser } from '../../access/history/log.ts';
 import { effectiveRolePermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
@@ -13,7 +12,7 @@ import type { Session } from '../../dir/session.ts';
 import { arePermissionsEqual, coversPermissions } from '../../members/client/permissions.ts';
 import { withGrants, withPermissions } from '../../plan/edit-text.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { grantExpiry } from '../../plan/until.ts';
+import { endsBefore, grantExpiry, isSameEnd } from '../../plan/until.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
 
 interface Withdrawal {
@@ -29,9 +28,9 @@ function findInUsers(kept: Plan, discarded: Plan, log: HistorySummary): Withdraw
     const { open, ended } = log.users.get(user.name) ?? unloggedUser;
     const roles = user.roles.filter((role) => other.roles.includes(role) || !ended.has(role));
     const isShortened = (role: string): boolean => {
-      const end = endOf(grantExpiry(other, role));
-      const isLatest = ended.has(role) || open.some((grant) => grant.role === role && endOf(grant.until) === end);
-      return end < endOf(grantExpiry(user, role)) && isLatest;
+      const end = grantExpiry(other, role);
+      const isLatest = ended.has(role) || open.some((grant) => grant.role === role && isSameEnd(grant.until, end));
+      return endsBefore(end, grantExpiry(user, role)) && isLatest;
     };
     if (roles.length === user.roles.length && !roles.some(isShortened)) return [];
     const dates = roles.flatMap((role) => {

@@ -2,7 +2,7 @@
 
 import { reportAccess } from '../../access/desired/report.ts';
 import { invitedUsersOf, rootUserAndRole } from '../../plan/plan.ts';
-import { activeRoles, earlierEndDate, endDatesOf, namesEndDate, parseExpiry, toPlanExpiry } from '../../plan/until.ts';
+import { activeRoles, earlierEndDate, endDatesOf, hasPassed, namesEndDate, toPlanExpiry } from '../../plan/until.ts';
 import { command } from '../../util/errors/hints.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
 import { didYouMean } from '../../util/nearest.ts';
@@ -22,9 +22,9 @@ export function grantsLike({ plan, facts, unreachable }: AccessState, model: str
     const hint = didYouMean(model, [...(facts.plan?.users.keys() ?? [])]) ?? `${command('user list')} shows all users`;
     throw invalidAnswerError(`there is no user ${quoteIfNeeded(model)}`, hint);
   }
-  const isCurrent = (until: string | undefined): boolean =>
-    until === undefined || parseExpiry(until) > facts.now.getTime();
-  const held = report.grants.filter(({ state, until }) => ['active', 'unverified'].includes(state) && isCurrent(until));
+  const held = report.grants.filter(
+    ({ state, until }) => ['active', 'unverified'].includes(state) && !hasPassed(until, facts.now),
+  );
   const instead = 'name the access with --role, --read or --readwrite';
   if (held.length === 0) throw invalidAnswerError(`${model} has no role`, instead);
   const unplanned = held.find(

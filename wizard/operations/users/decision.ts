@@ -24,7 +24,7 @@ import {
 } from '../../plan/edit-text.ts';
 import type { PlanPermission } from '../../plan/permissions.ts';
 import type { Role, User } from '../../plan/plan.ts';
-import { endDatesOf, grantExpiry, parseExpiry, toPlanExpiry } from '../../plan/until.ts';
+import { endDatesOf, grantExpiry, toHistoryExpiry, toPlanExpiry } from '../../plan/until.ts';
 import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.ts';
 import { type AccessState, differsFromPlan, holdersOf } from './state.ts';
 
@@ -169,7 +169,7 @@ export class AccessDecision {
     }
     const replaced = this.#grantEvent(user, role);
     if (replaced !== undefined) this.events.splice(this.events.indexOf(replaced), 1);
-    const end = until && new Date(parseExpiry(until)).toISOString();
+    const end = until && toHistoryExpiry(until);
     const present = this.#loggedGrant(user, role, 'request');
     if (present === undefined || present.until !== end)
       this.events.push({ kind: 'granted', user, role, until: end, by: currentUsername(), source: 'request' });

@@ -4,12 +4,21 @@ import type { AccessDifference } from '../../access/access-difference.ts';
 import { compareAccess, type DatedAccess, type DatedRole } from '../../access/comparison.ts';
 import { reportAccess } from '../../access/desired/report.ts';
 import { isAfterRemoval } from '../../access/desired/user.ts';
-import { differencesOf, endOf, heldRoles } from '../../access/difference.ts';
+import { differencesOf, heldRoles } from '../../access/difference.ts';
 import { grantsFromHistory } from '../../access/history/grants.ts';
 import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
 import { type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
-import { earlierEndDate, formatEndDate, grantExpiry, noEndDate, toPlanExpiry } from '../../plan/until.ts';
+import {
+  compareEnds,
+  earlierEndDate,
+  endsBefore,
+  formatEndDate,
+  grantExpiry,
+  hasPassed,
+  noEndDate,
+  toPlanExpiry,
+} from '../../plan/until.ts';
 import { command } from '../../util/errors/hints.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
 import type { AccessDecision } from './decision.ts';
@@ -26,7 +35,7 @@ function expiredRequests({ facts, history }: AccessState, user: string): readonl
   const last = new Map(grantsFromHistory(history.filter((event) => event.user === user)).map((one) => [one.role, one]));
   return [...last.values()]
     .filter(({ source, from }) => source === 'request' && isAfterRemoval(facts.removals.get(user), from))
-    .flatMap(({ role, until, to }) => (until && to && endOf(until) <= endOf(to) ? [[role, until] as const] : []));
+    .flatMap(({ role, until, to }) => (until && to && hasPassed(until, new Date(to)) ? [[role, until] as const] : []));
 }
 
 /** Returns each role that the user has, or has lost at its end date, with that date. */
@@ -69,7 +78,7 @@ function endOfPermission(
           (held) => held.access.includes(operation) && isSameRange(held, permission),
         );
       const giving = [...dates].filter(([role]) => sources.has(role) && gives(role));
-      return giving.toSorted(([, a], [, b]) => endOf(b) - endOf(a))[0]?.[1];
+      return giving.toSorted(([, a], [, b]) => compareEnds(b, a))[0]?.[1];
     });
   return earlierEndDate(...ends);
 }
@@ -84,7 +93,7 @@ export const presentEndOfRole = (state: AccessState, user: string, role: string)
 
 /** Throws `answer-refused` if the date has passed. A grant that kept it would give nothing. */
 export function refuseEndedAccess({ facts }: AccessState, user: string, access: string, until: Until): void {
-  if (until === undefined || endOf(until) > facts.now.getTime()) return;
+  if (until === undefined || !hasPassed(until, facts.now)) return;
   throw invalidAnswerError(
     `${access} of ${quoteIfNeeded(user)} ended ${formatEndDate(until)}`,
     `to restore it, name it together with --until DATE, or --until ${noEndDate}`,
@@ -111,7 +120,7 @@ function keepEndDatesOf(decision: AccessDecision, user: string): void {
   const dates = presentEndDates(state, user);
   for (const role of unnamed) {
     const limit = latestEndDate(decision, user, dates, role);
-    if (limit === undefined || endOf(decision.endDateOf(user, role)) <= endOf(limit)) continue;
+    if (limit === undefined || !endsBefore(limit, decision.endDateOf(user, role))) continue;
     if (named !== undefined)
       throw invalidAnswerError(
         `the end date of ${quoteIfNeeded(user)}'s role ${quoteIfNeeded(role)} is ${formatEndDate(limit)}, and this command does not name that role`,
@@ -165,5 +174,5 @@ export function findShortenedAccess(decision: AccessDecision): readonly AccessDi
   });
   return compareAccess(accessOf(rolesBefore), accessOf(rolesAfter))
     .users.flatMap(differencesOf)
-    .filter(({ change, until, previousUntil }) => change === 'keeps' && endOf(until) < endOf(previousUntil));
+    .filter(({ change, until, previousUntil }) => change === 'keeps' && endsBefore(until, previousUntil));
 }

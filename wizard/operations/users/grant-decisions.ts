@@ -3,7 +3,6 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type RoleReport, reportAccess, type UserReport } from '../../access/desired/report.ts';
-import { endOf } from '../../access/difference.ts';
 import { toPlanPermission } from '../../access/export.ts';
 import { approvedUsers } from '../../access/history/log.ts';
 import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
@@ -16,7 +15,7 @@ import {
 } from '../../members/client/permissions.ts';
 import type { PlanPermission } from '../../plan/permissions.ts';
 import { rootUserAndRole, usersOf } from '../../plan/plan.ts';
-import { earlierEndDate, grantExpiry, namesEndDate, toPlanExpiry } from '../../plan/until.ts';
+import { earlierEndDate, endsBefore, grantExpiry, isSameEnd, namesEndDate, toPlanExpiry } from '../../plan/until.ts';
 import type { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { quoteIfNeeded, quoteValue } from '../../util/format.ts';
@@ -115,13 +114,13 @@ function findExtensibleRole(
 ): string | undefined {
   const entry = decision.user(user);
   const { store } = decision.state.facts;
-  const lasting = grants.filter((grant) => grant.state !== 'pending' && endOf(grant.until) >= endOf(until));
+  const lasting = grants.filter((grant) => grant.state !== 'pending' && !endsBefore(grant.until, until));
   const harmless = lasting
     .map(({ role }) => effectiveRolePermissions(store, role))
     .reduce(unionPermissions, rightsIn(permissions));
   const fits = ({ role, state, source, until: present }: RoleReport): boolean => {
     const planned = entry !== undefined && source === 'plan' ? grantExpiry(entry, role) : present;
-    if (state === 'overdue' || [present, planned].some((date) => endOf(date) !== endOf(until))) return false;
+    if (state === 'overdue' || [present, planned].some((date) => !isSameEnd(date, until))) return false;
     const rights = toEffectivePermissions(decision.permissionsInEffect(role));
     return state !== 'pending' || coversPermissions(harmless, rights);
   };

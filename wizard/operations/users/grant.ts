@@ -3,7 +3,7 @@
 
 import type { AccessFacts } from '../../access/desired/facts.ts';
 import type { RoleReport } from '../../access/desired/report.ts';
-import { endOf, heldRoles } from '../../access/difference.ts';
+import { heldRoles } from '../../access/difference.ts';
 import { formatPermissionDifference, formatPermissions } from '../../access/format-keys.ts';
 import { isOverdue } from '../../access/history/grants.ts';
 import { type Probe, probeMembers } from '../../access/probes/members.ts';
@@ -24,7 +24,7 @@ import {
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateLimit } from '../../plan/enforcer.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
-import { activeRoles, earlierEndDate, namesEndDate } from '../../plan/until.ts';
+import { activeRoles, earlierEndDate, endsBefore, namesEndDate } from '../../plan/until.ts';
 import { command } from '../../util/errors/hints.ts';
 import { formatNames, quoteIfNeeded } from '../../util/format.ts';
 import { requireVerifiedEnd } from '../credentials/unverified.ts';
@@ -83,7 +83,7 @@ function describeOverlaps(facts: AccessFacts, request: GrantRequest, roles: read
 
 /** Warns if the user keeps some of the requested access beyond the requested end date, through another role. */
 export function warnOfIneffectiveEndDate(report: Reporter, { facts }: AccessState, request: GrantRequest): void {
-  const longer = heldRoles(facts, request.user).filter(({ until }) => endOf(until) > endOf(request.until));
+  const longer = heldRoles(facts, request.user).filter(({ until }) => endsBefore(request.until, until));
   for (const kept of describeOverlaps(facts, request, longer))
     report.warn(`the end date has no effect on what ${request.user} has for longer: ${kept}`);
 }

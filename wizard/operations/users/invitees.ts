@@ -1,12 +1,19 @@
 // Decides what an invitation changes. Pure.
 
-import { endOf } from '../../access/difference.ts';
 import type { Owner } from '../../access/history/log.ts';
 import { unloggedUser } from '../../access/history/log.ts';
 import { resultingAccess, type UserAccess } from '../../access/resulting.ts';
 import type { PlanPermission } from '../../plan/permissions.ts';
 import { rootUserAndRole, type User } from '../../plan/plan.ts';
-import { activeRoles, endDatesOf, grantExpiry, namesEndDate, parseExpiry } from '../../plan/until.ts';
+import {
+  activeRoles,
+  compareEnds,
+  endDatesOf,
+  grantExpiry,
+  hasPassed,
+  isSameEnd,
+  namesEndDate,
+} from '../../plan/until.ts';
 import { command } from '../../util/errors/hints.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
 import { nameOwnedError, refuseLookAlikes } from '../credentials/name-owner.ts';
@@ -84,9 +91,9 @@ export function findLaterDecision(
   if (lastEvent === 'withdrawn') return 'had an invitation, which was withdrawn';
   if (givesAccess(row) && !haveSameRoles(planned, row)) return `has other roles: ${planned.roles.join(', ') || 'none'}`;
   if (planned.roles.length > 0 && activeRoles(planned, facts.now).length === 0) return 'had access, which has ended';
-  const differs = (role: string): boolean => endOf(grantExpiry(planned, role)) !== endOf(row.until);
-  const hasPassed = endOf(row.until) <= facts.now.getTime();
-  return hasPassed || (namesEndDate(row) && planned.roles.some(differs)) ? 'has another end date' : undefined;
+  const differs = (role: string): boolean => !isSameEnd(grantExpiry(planned, role), row.until);
+  const isOver = hasPassed(row.until, facts.now);
+  return isOver || (namesEndDate(row) && planned.roles.some(differs)) ? 'has another end date' : undefined;
 }
 
 /** Adds an invitation to the decision, for a new user or for another device of an existing user. */
@@ -115,7 +122,7 @@ function inheritEndDates(
   roles: readonly string[],
   { proposedUntil, endedAt }: UserAccess,
 ): Readonly<Record<string, string>> {
-  const dates = Object.values(planned.until ?? {}).sort((a, b) => parseExpiry(a) - parseExpiry(b));
+  const dates = Object.values(planned.until ?? {}).sort(compareEnds);
   const last = dates.length === planned.roles.length ? (dates.at(-1) ?? proposedUntil ?? endedAt) : undefined;
   return Object.fromEntries(
     roles.flatMap((role) => {

@@ -5,7 +5,7 @@ import type { AccessRequestTerms } from '../../access/records/invitations.ts';
 import { checkNameIsFree, nameTakenError } from '../../access/records/names.ts';
 import { readAccessFacts } from '../../access/sync.ts';
 import { userNameRule } from '../../plan/rules.ts';
-import { parseExpiry } from '../../plan/until.ts';
+import { hasPassed, parseExpiry, toHistoryExpiry } from '../../plan/until.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { quoteValue } from '../../util/format.ts';
 import { hashTicket, newTicket, requestIdOf } from '../codes.ts';
@@ -79,11 +79,12 @@ function reasonOf(request: { readonly reason: string }): string {
  */
 export function parseEndDate(text: string, now: Date): string | undefined {
   if (text === '') return undefined;
-  if (Number.isNaN(parseExpiry(text)))
+  const end = parseExpiry(text);
+  if (end === undefined)
     throw new WizardError('usage', `the last day of access, ${quoteValue(text)}, is not a valid date`, {
       hint: 'write it like 2030-01-31; nothing was changed',
     });
-  if (parseExpiry(text) > now.getTime()) return new Date(parseExpiry(text)).toISOString();
+  if (!hasPassed(end, now)) return toHistoryExpiry(end);
   throw new WizardError('usage', 'the last day of access has to be today or later', { hint: 'nothing was changed' });
 }
 

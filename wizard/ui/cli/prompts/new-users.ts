@@ -5,7 +5,7 @@ import { parsePlan } from '../../../plan/parse.ts';
 import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.ts';
 import { rolePresets } from '../../../plan/presets.ts';
 import { roleNameRule, userNameRule } from '../../../plan/rules.ts';
-import { describeAmbiguousDuration, expiryRule, noEndDate, parseDuration, parseExpiry } from '../../../plan/until.ts';
+import { describeAmbiguousDuration, expiryRule, hasPassed, noEndDate, parseDuration } from '../../../plan/until.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import type { Finding } from '../../../util/errors/finding.ts';
 import { quoteValue } from '../../../util/format.ts';
@@ -53,7 +53,7 @@ function endDateFinding(until: string): Finding | undefined {
   if (/^\d{1,5}$/.test(until)) return { what: `${until} has no unit`, hint: `for days, type ${until}d` };
   const finding = expiryRule(until);
   if (finding !== undefined) return { ...finding, hint: `${finding.hint}, 30d, ${noEndDate}` };
-  return parseExpiry(until) > Date.now() ? undefined : { what: `${until} is in the past` };
+  return hasPassed(until, new Date()) ? { what: `${until} is in the past` } : undefined;
 }
 
 export const endDateQuestion = (id: string, subject = 'their access'): Question => ({

@@ -12,7 +12,7 @@ import { synchronizeHistory } from '../../../../access/records/synchronize.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { observeStore } from '../../../../operations/credentials/observe.ts';
 import type { Plan } from '../../../../plan/plan.ts';
-import { expiryRule, parseExpiry } from '../../../../plan/until.ts';
+import { endOf, expiryRule } from '../../../../plan/until.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
@@ -32,7 +32,8 @@ function periodOf(given: Options<'access history'>, now: Date): readonly [start:
   if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
   const finding = expiryRule(at);
   if (finding !== undefined) throw usageError(`--at: ${finding.what}`, finding.hint);
-  return at.includes('T') ? [parseExpiry(at), parseExpiry(at) + 1] : [parseExpiry(at) - dayMs, parseExpiry(at)];
+  const time = endOf(at).epochMilliseconds;
+  return at.includes('T') ? [time, time + 1] : [time - dayMs, time];
 }
 
 export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<CommandResult> {

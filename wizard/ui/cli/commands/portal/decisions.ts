@@ -14,7 +14,7 @@ import { openWorkspace } from '../../../../members/workspace.ts';
 import { observeUserAccess, watchAccess } from '../../../../operations/credentials/observe.ts';
 import { requireRole } from '../../../../operations/users/refusals.ts';
 import { type Plan, rootUserAndRole } from '../../../../plan/plan.ts';
-import { parseExpiry } from '../../../../plan/until.ts';
+import { toHistoryExpiry } from '../../../../plan/until.ts';
 import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../../portal/decisions.ts';
 import { WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
@@ -150,7 +150,7 @@ export async function approvePendingRequest(
   const terms = {
     offered: plan.portal?.requests?.roles ?? [],
     role,
-    until: until && new Date(parseExpiry(until)).toISOString(),
+    until: until && toHistoryExpiry(until),
   };
   const workspace = openWorkspace(context, plan);
   const compare = await watchAccess(workspace, [name]);

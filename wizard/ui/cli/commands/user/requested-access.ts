@@ -1,5 +1,4 @@
 import { pathExists } from '#pki';
-import { endOf } from '../../../../access/difference.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
 import { hasRevokedKit } from '../../../../operations/credentials/certificates.ts';
 import { chooseRows, grantsLike, type RowChoice } from '../../../../operations/users/copied-access.ts';
@@ -12,7 +11,7 @@ import {
 } from '../../../../operations/users/new-user.ts';
 import { readStateOfUsers } from '../../../../operations/users/state.ts';
 import { rootUserAndRole } from '../../../../plan/plan.ts';
-import { grantExpiry } from '../../../../plan/until.ts';
+import { endsBefore, grantExpiry } from '../../../../plan/until.ts';
 import { mapConcurrent } from '../../../../util/concurrent.ts';
 import { checkEach } from '../../../../util/errors/check-each.ts';
 import { command } from '../../../../util/errors/hints.ts';
@@ -72,7 +71,7 @@ export async function grantsOfModel(
   const limit = parseUntilOption(given, context);
   const state = await readStateOfUsers(await reopenWorkspace(context), [given.like]);
   const grants = grantsLike(state, given.like, limit);
-  const sooner = grants.roles.filter((role) => endOf(grantExpiry(grants, role)) < endOf(limit));
+  const sooner = grants.roles.filter((role) => endsBefore(grantExpiry(grants, role), limit));
   if (given.until !== undefined && sooner.length > 0)
     context.terminal.warn(
       `--until does not extend ${formatNames(sooner)} beyond the end date of ${given.like}; to do that: ${command('user grant NAME ROLE --until DATE')}`,

@@ -11,6 +11,7 @@ import { findKitFault } from '../../../../operations/users/issued-kit.ts';
 import { invalidAnswerError, requireUser } from '../../../../operations/users/refusals.ts';
 import { type Plan, usersOf } from '../../../../plan/plan.ts';
 import type { EndDateFormat } from '../../../../plan/until.ts';
+import { earlierEndDate } from '../../../../plan/until.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { quoteIfNeeded } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
@@ -65,7 +66,7 @@ function endedRoleLines(
 ): readonly string[] {
   const lost = summarizeHistory(history).users.get(name)?.lastLost;
   if (roles.length > 0 || lost?.to === undefined) return [];
-  const end = lost.until !== undefined && lost.until <= lost.to ? lost.until : lost.to;
+  const end = earlierEndDate(lost.until, lost.to) ?? lost.to;
   return [`the role ${quoteIfNeeded(lost.role)} ended ${formatDate(end)}`];
 }
 
