@@ -34,7 +34,7 @@ async function checkPortal(t: ExecutionContext, site: Site, { link, code }: NonN
 const readApplicationSettings = (site: Site): Promise<string> =>
   site.runOk('find quorate/users/ -name "*-etcd.*" -o -name "*Corefile*" | sort | xargs -r tail -n +1');
 
-for (let minor = 0; minor <= 9; minor += 1) {
+for (let minor = 0; minor <= 10; minor += 1) {
   const release = `0.${minor}.0`;
 
   serial(`the cluster of ${release} keeps its data, users, history and kits`, async (t) => {

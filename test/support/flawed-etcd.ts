@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { versionWarnings } from '../../wizard/members/engine/etcd-flaws.ts';
-import { etcdPath } from './required-tools.ts';
+import { etcdPath } from './etcd-path.ts';
 import { answer, type Pane } from './tmux.ts';
 
 const versions = new Map<string, string>();

@@ -1,7 +1,8 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ImplementationFn } from 'ava';
-import which from 'which';
+
+export { etcdPath } from './etcd-path.ts';
 
 // Tests that need other programs, such as etcd, openssl or systemd-analyze. If one is missing, they are listed as
 // skipped. With QUORATE_TOOLS=required, they fail instead.
@@ -65,6 +66,3 @@ export function unavailable(reason: string, isOptional = false): Requirement {
   };
   return { present: false, test: leaveOut, serial: leaveOut };
 }
-
-/** The etcd in PATH, for tests that copy it to a server. Those are skipped if there is none. */
-export const etcdPath = which.sync('etcd', { nothrow: true }) ?? 'etcd';
