@@ -75,11 +75,14 @@ async function mutantRun({ activeMutant, mutantActivation, testFilter }: MutantR
   if (error !== undefined) return { status: 'error', errorMessage: error };
   stryker.activeMutant = activeMutant.id;
   const selected = cases.filter(({ id }) => testFilter?.includes(id) ?? true);
-  for (const [position, { id, passes }] of selected.entries()) {
+  for (const [position, each] of selected.entries()) {
+    const { id, passes } = each;
     if (await passes()) continue;
     stryker.activeMutant = undefined;
     // An earlier mutant may have left a wrong value in a cache.
     if (!isFresh && !(await passes())) throw new Error(`${id} also fails without the mutant`);
+    // The next mutant is close to this one, so the same test is likely to notice it.
+    cases.unshift(...cases.splice(cases.indexOf(each), 1));
     return { status: 'killed', killedBy: [id], failureMessage: lastError, nrOfTests: position + 1 };
   }
   return { status: 'survived', nrOfTests: selected.length };
