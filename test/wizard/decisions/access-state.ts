@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
+import type { EndDate } from '#cluster';
 import { byName, planFacts } from '../../../wizard/access/desired/facts.ts';
 import { type NewAccessEvent, stampEvents } from '../../../wizard/access/history/events.ts';
 import { summarizeHistory } from '../../../wizard/access/history/log.ts';
-import { toUsersAndRoles } from '../../../wizard/access/users-and-roles.ts';
+import { toUsersAndRoles, type UsersAndRoles } from '../../../wizard/access/users-and-roles.ts';
 import { fromPlanPermission, type Permission } from '../../../wizard/members/client/permissions.ts';
 import { type AccessDecision, planEditOf } from '../../../wizard/operations/users/decision.ts';
 import { keepEndDates } from '../../../wizard/operations/users/end-dates.ts';
@@ -45,6 +46,16 @@ const pairsIn = (text: string) => listIn(text).map((item) => item.split(' ') as 
 
 export const permissionsIn = (text: string): PlanPermission[] =>
   pairsIn(text).map(([access, prefix = '']) => ({ access: access as Access, prefix }));
+
+/** `ann team 2031, bob ops 2032`, where each role ends as that year begins. */
+export const datesIn = (text: string): EndDate[] =>
+  listIn(text).map((item) => {
+    const [user = '', role = '', year] = item.split(' ');
+    return { user, role, endsAt: Date.UTC(Number(year), 0) };
+  });
+
+export const formatDates = ({ dates = [] }: UsersAndRoles): string =>
+  dates.map(({ user, role, endsAt }) => `${user} ${role} ${new Date(endsAt).getUTCFullYear()}`).join(', ');
 
 const ownerOf = (role: string): string | undefined => /^(.+)-(reader|writer)/.exec(role)?.[1];
 
@@ -111,7 +122,7 @@ export function stateOf(given: Given): AccessState {
 }
 
 const formatList = (items: readonly string[]): string => items.join(', ') || 'none';
-const formatPermissions = (permissions: readonly Permission[]): string =>
+export const formatPermissions = (permissions: readonly Permission[]): string =>
   formatList([...new Set(permissions.map(({ access, key }) => `${access} ${key}`))]);
 
 function formatUser({ name: _, roles, until, ...others }: User): string {

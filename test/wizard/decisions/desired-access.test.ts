@@ -140,6 +140,10 @@ const byLevel: Record<string, readonly [Situation, Partial<Record<AccessFilter['
     { storedUsers: { sam: 'ops' }, events: [...samsHistory, granted('sam', 'ops', 'store')], record: { roles: [] } },
     { decisions: 'sam: ops, team; stale record: team', exact: 'sam: team; stale record: team' },
   ],
+  'a role that the plan gave to a former user of the name': [
+    { storedUsers: { sam: 'ops' }, events: [granted('sam', 'ops', 'plan'), ...samsHistory], record: { roles: [] } },
+    { decisions: 'sam: team; stale record: team' },
+  ],
   'a signed-in user whose record was deleted': [
     { storedUsers: { sam: '' }, events: samsHistory },
     {
@@ -252,11 +256,4 @@ for (const [title, [situation, filter, expected]] of Object.entries(filtered))
 test('a decision is pending for a user who was rolled back, or whose grant has ended', (t) => {
   const pending = [signedIn, rolledBack, overdue].map((each) => usersWithPendingDecisions(factsOf(each)));
   t.deepEqual(pending, [[], ['sam'], ['old']]);
-});
-
-test("a new date for one role does not let the plan extend the user's other dates in the store", (t) => {
-  const facts = factsOf({ users: { ann: 'team, ops' }, facts: { redated: annsOps } });
-  const dates = ['team', 'ops'].map((role) => ({ user: 'ann', role, endsAt: Date.parse('2031-01-01') }));
-  const { target } = desiredAccess({ ...facts, store: { ...facts.store, dates } }, { level: 'add', users: ['ann'] });
-  t.deepEqual(target.dates, dates.slice(0, 1));
 });

@@ -7,15 +7,22 @@ import {
   type RestoreFacts,
   stoppedAccess,
 } from '../../../wizard/access/desired/restored.ts';
+import type { PortalUser } from '../../../wizard/access/records/people.ts';
 import { unsetRevision } from '../../../wizard/dir/password-record.ts';
 import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
-import { type Given, permissionsIn, stateOf } from './access-state.ts';
+import { datesIn, formatDates, type Given, permissionsIn, stateOf } from './access-state.ts';
 
 /** The store of `Given` is the snapshot, which has revision 10. */
 interface Situation extends Given {
   readonly passwords?: Readonly<Record<string, string>>;
+  /** The store's end dates. If they are given, the result lists those after the restore. */
+  readonly dates?: string;
+  /** The portal's record of sam. */
+  readonly record?: Partial<PortalUser>;
+  /** All that the plan has ever had. */
+  readonly declared?: Given;
   /** The running cluster. Without it, the cluster is lost. */
-  readonly running?: Given & Pick<Situation, 'passwords'>;
+  readonly running?: Given & Pick<Situation, 'passwords' | 'dates'>;
   /** Whether the store is the data of a stopped cluster instead. It lists the passwords that the plan has dropped. */
   readonly stopped?: readonly string[];
   /** The plan's roles to list too. */
@@ -23,10 +30,13 @@ interface Situation extends Given {
   readonly facts?: Partial<RestoreFacts>;
 }
 
+const sam = { name: 'sam', issuer: 'idp', subject: '1', roles: ['team'], at: '2028-01-01T00:00:00.000Z' };
+
 const copyOf = (given: Situation): AccessCopy => ({
   ...stateOf(given).facts.store,
   passwords: new Map(Object.entries(given.passwords ?? {})),
-  records: new Map(),
+  ...(given.dates !== undefined && { dates: datesIn(given.dates) }),
+  records: byName(given.record ? [{ ...sam, ...given.record }] : []),
 });
 
 /** Lists the users besides root as `NAME:PASSWORD ROLES`, the roles outside the plan, and what the user is told. */
@@ -34,7 +44,7 @@ function outcomeOf(situation: Situation): string {
   const { facts: known, history } = stateOf(situation);
   const facts = {
     ...known,
-    plan: { ...known.plan, everDeclared: undefined },
+    plan: { ...known.plan, everDeclared: situation.declared && stateOf(situation.declared).facts.store },
     history,
     origin: 'own',
     revision: 10,
@@ -59,6 +69,8 @@ function outcomeOf(situation: Situation): string {
         ? []
         : `role ${role} ${ranges.map(({ access, key }) => `${access} ${key}`).join(', ')}`,
     ),
+    ...(situation.dates === undefined ? [] : [`dates: ${formatDates(access) || 'none'}`]),
+    ...(situation.record === undefined ? [] : [`record: ${access.records?.get('sam')?.roles ?? 'deleted'}`]),
     ...Object.entries({ leftOut, withoutPassword, awaitingPortal }).flatMap(([what, names]) =>
       names.length === 0 ? [] : `${what} ${names}`,
     ),
@@ -86,6 +98,12 @@ const signedIn = {
   events: [{ kind: 'signed-in', user: 'sam', account: 'idp 1' }, granted('sam', 'team', 'sign-in')],
 } as const;
 
+const withoutOld = 'ann team; role tool readwrite /t/';
+const adopted = { keepsDirectGrants: true };
+const removedBefore = (name: string, fromStore: boolean) => ({
+  removals: byName([{ name, at: '2028-01-01T00:00:00.000Z', roles: ['ops'], fromStore }]),
+});
+
 const kit = { kitPasswords: new Map([['ann', 'kit']]) };
 /** A stopped cluster, to which Quorate has written the plan's grant. */
 const stopped = { stopped: [], events: [granted('ann', 'team', 'plan')] } as const;
@@ -111,11 +129,34 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     { users: { ann: 'team 2029-06-01' }, storedUsers: { ann: 'team' } },
     'ann',
   ],
-  'a removed user is gone': [{ ...direct, removed: ['old'] }, 'ann team; role tool readwrite /t/'],
+  'a removed user is gone': [{ ...direct, removed: ['old'] }, withoutOld],
   'so is one whose removal only the history has': [
     { ...direct, events: [{ kind: 'removed', user: 'old' }] },
-    'ann team; role tool readwrite /t/',
+    withoutOld,
   ],
+  'so is a user whom the plan once had': [{ ...direct, declared: { users: { old: 'ops' } } }, withoutOld],
+  'and one whose grants from etcdctl precede the removal': [
+    { ...direct, events: [granted('old', 'tool')], removed: ['old'] },
+    withoutOld,
+  ],
+  'a user who was created with etcdctl after a removal stays, without the old password': [
+    { ...direct, events: [granted('old', 'tool'), granted('old', 'ops')], facts: removedBefore('old', false) },
+    kept.replace(':leaked', ''),
+  ],
+  'on an adopted cluster, a removed user is gone': [
+    { ...direct, events: [{ kind: 'removed', user: 'old' }], facts: adopted },
+    withoutOld,
+  ],
+  'but not one who has only left the plan': [{ ...direct, declared: { users: { old: 'ops' } }, facts: adopted }, kept],
+  "a new user of a removed name does not inherit the former user's role": [
+    { storedUsers: { ann: 'team, ops' }, facts: { ...adopted, ...removedBefore('ann', true) } },
+    'ann team',
+  ],
+  'a role that the plan once had is gone': [
+    { storedRoles: { tool: 'read /t/' }, declared: { roles: { tool: '' } } },
+    'ann team',
+  ],
+  'unless a user still has it': [{ ...direct, declared: { roles: { tool: '' } } }, kept],
   'a revoked role is gone': [
     { ...direct, events: [granted('old', 'ops'), { kind: 'revoked', user: 'old', role: 'ops' }] },
     'ann team; old:leaked tool; role tool readwrite /t/',
@@ -125,7 +166,10 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     'ann team; old:leaked ops',
   ],
   'a narrowed role stays narrow': [
-    { ...direct, events: [changed('tool', 'readwrite /t/'), changed('tool', 'read /t/')] },
+    {
+      ...direct,
+      events: [changed('tool', 'readwrite /t/'), changed('tool', 'read /t/'), changed('ops', 'read /ops/')],
+    },
     'ann team; old:leaked tool ops; role tool read /t/',
   ],
   'a role that was widened with etcdctl stays wide': [{ ...direct, events: [changed('tool', 'read /t/')] }, kept],
@@ -137,6 +181,11 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     { passwords: { ann: 'leaked' }, facts: { kitPasswords: new Map([['ann', '']]) } },
     'ann team',
   ],
+  'on an adopted cluster, it keeps one that was set with etcdctl': [
+    { passwords: { ann: 'own' }, facts: { ...adopted, kitPasswords: new Map([['ann', '']]) } },
+    'ann:own team',
+  ],
+  "but a kit's password replaces it": [{ passwords: { ann: 'leaked' }, facts: { ...adopted, ...kit } }, 'ann:kit team'],
   'a password that was replaced after the snapshot holds': [
     { ...direct, events: [replaced], facts: recorded(10) },
     kept.replace('leaked', 'new'),
@@ -146,16 +195,21 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     kept.replace(':leaked', ''),
   ],
   'a later snapshot keeps its password': [{ ...direct, events: [replaced], facts: recorded(9) }, kept],
+  "another cluster's revision does not make a snapshot later": [
+    { ...direct, facts: { ...recorded(9), origin: 'foreign', keepsUsers: true } },
+    kept.replace('leaked', 'new'),
+  ],
   'a replaced password without a recorded hash is dropped': [
     { ...direct, events: [replaced] },
     `${kept.replace(':leaked', '')}; withoutPassword old`,
   ],
   'a new user of a removed name inherits no password': [{ passwords: { ann: 'leaked' }, removed: ['ann'] }, 'ann team'],
-  'a signed-in user has the roles of the history': [signedIn, 'ann team; sam team'],
+  'a signed-in user has the roles of the history': [{ ...signedIn, record: {} }, 'ann team; sam team; record: team'],
   'but none while the history may be outdated': [
-    { ...signedIn, facts: { isLogCurrent: false } },
-    'ann team; sam; awaitingPortal sam',
+    { ...signedIn, record: {}, facts: { isLogCurrent: false } },
+    'ann team; sam; record: ; awaitingPortal sam',
   ],
+  'the record of a removed user is gone': [{ ...signedIn, record: {}, removed: ['sam'] }, 'ann team; record: deleted'],
   "another cluster's users and roles are left out": [
     { ...direct, passwords: { ann: 'theirs' }, facts: { origin: 'foreign' } },
     'ann team; leftOut old',
@@ -166,8 +220,12 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     'ann team; role tool readwrite /t/; leftOut old',
   ],
   'and another one keeps only the recorded roles': [
-    { ...direct, events: [granted('old', 'tool')], facts: { origin: 'unknown' } },
+    { ...direct, events: [granted('old', 'tool'), granted('old', 'team')], facts: { origin: 'unknown' } },
     'ann team; old:leaked tool; role tool readwrite /t/',
+  ],
+  "the plan's users are known without the history": [
+    { storedUsers: { ann: 'team, ops' }, facts: { ...adopted, origin: 'unknown' } },
+    'ann team ops',
   ],
   'a running cluster keeps what etcdctl has changed': [
     { ...direct, running: { storedUsers: { ann: 'team, ops', old: 'ops' }, passwords: { old: 'new' } } },
@@ -184,10 +242,7 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     { ...stopped, passwords: { ann: 'new' }, facts: kit },
     'ann:new team',
   ],
-  'stopped: a user who was removed meanwhile is gone': [
-    { ...direct, ...stopped, removed: ['old'] },
-    'ann team; role tool readwrite /t/',
-  ],
+  'stopped: a user who was removed meanwhile is gone': [{ ...direct, ...stopped, removed: ['old'] }, withoutOld],
   'stopped: a role that has ended meanwhile is gone': [
     { ...stopped, users: { ann: 'team 2029-06-01' }, storedUsers: { ann: 'team' } },
     'ann',
@@ -212,12 +267,85 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     withRole('read /a/, read /b/', 'read /a/', 'read /a/'),
     'ann team; role team read /a/, read /b/',
   ],
+  'stopped: and a new role': [
+    {
+      ...stopped,
+      users: { ann: 'team, ops' },
+      storedUsers: { ann: 'team' },
+      storedRoles: { ops: null },
+      shownRoles: ['ops'],
+    },
+    'ann team ops; role ops read /ops/',
+  ],
+  'stopped: a role that was deleted with etcdctl stays deleted': [
+    {
+      ...withRole('read /a/', 'read /a/', ''),
+      users: { bob: 'team' },
+      storedRoles: { team: null },
+      storedUsers: { ann: '', bob: null },
+    },
+    'ann; bob',
+  ],
+  'stopped: a permission that was revoked with etcdctl stays revoked without a history': [
+    { ...stopped, storedRoles: { team: 'read /b/' }, shownRoles: ['team'] },
+    'ann team; role team read /b/',
+  ],
+  'stopped: a permission that the plan has withdrawn is gone': [
+    { ...withRole('read /a/', 'read /a/, read /b/', 'read /a/, read /b/'), declared: {} },
+    'ann team; role team read /a/',
+  ],
+  'stopped: a permission that is left of a wider one stays': [
+    withRole('read /a/', 'read /a/', 'read /a/b/'),
+    'ann team; role team read /a/b/',
+  ],
+  'stopped: the rest of a permission that the plan has narrowed stays': [
+    { ...withRole('read /a/', 'readwrite /a/', 'readwrite /a/'), declared: {} },
+    'ann team; role team read /a/',
+  ],
+  'stopped: a deletion with etcdctl holds after the history has recorded it': [
+    {
+      ...stopped,
+      storedUsers: { ann: null },
+      events: [...stopped.events, { kind: 'revoked', user: 'ann', role: 'team' }],
+    },
+    '',
+  ],
+  'stopped: a user without a history keeps the password from etcdctl': [
+    { stopped: [], passwords: { ann: 'new' }, facts: kit },
+    'ann:new team',
+  ],
+  "stopped: a user without a password gets the kit's": [{ ...stopped, facts: kit }, 'ann:kit team'],
+  'stopped: a user who was removed and added again has only the new password': [
+    { ...stopped, passwords: { ann: 'leaked' }, removed: ['ann'], facts: kit },
+    'ann:kit team',
+  ],
+  'stopped: a user who has only left the plan stays': [
+    { ...direct, ...stopped, declared: { users: { old: 'ops' } } },
+    kept,
+  ],
+  'stopped: the roles that stay keep their end dates': [
+    {
+      ...stopped,
+      users: { ann: 'team 2030-12-31, ops 2030-12-31' },
+      storedUsers: { ann: 'ops' },
+      dates: 'ann team 2031, ann ops 2031',
+    },
+    'ann ops; dates: ann ops 2031',
+  ],
   'a user whom a running cluster lacks is left out': [{ ...direct, running: {} }, 'ann team; leftOut old'],
   'or added on request, with their roles': [{ ...direct, running: {}, facts: { keepsUsers: true } }, kept],
-  'but not after a removal': [
-    { ...direct, running: {}, removed: ['old'], facts: { keepsUsers: true } },
-    'ann team; role tool readwrite /t/',
+  'with their end dates, while the other users keep their present access': [
+    {
+      users: { ann: 'team 2030-12-31' },
+      storedUsers: { old: 'team' },
+      passwords: { ann: 'leaked' },
+      dates: 'ann team 2031, old team 2033',
+      running: { storedUsers: { ann: 'ops' }, passwords: { ann: 'new' }, dates: 'ann ops 2032' },
+      facts: { keepsUsers: true },
+    },
+    'ann:new ops; old team; dates: ann ops 2032, old team 2033',
   ],
+  'but not after a removal': [{ ...direct, running: {}, removed: ['old'], facts: { keepsUsers: true } }, withoutOld],
 };
 
 for (const [title, [situation, expected]] of Object.entries(cases))
