@@ -53,6 +53,18 @@ testDecisions<Change>('limit', decide, [
     { store: 'ops: read /ops/' },
   ],
   [
+    'a revocation always reaches the history',
+    { events: [{ kind: 'granted', user: 'kim', role: 'root', source: 'request' }] },
+    (decision) => decision.revokeRole('kim', 'root'),
+    { store: 'kim - root', events: 'revoked kim root' },
+  ],
+  [
+    'a store that is down is not taken for an empty one',
+    { storedUsers: { ann: null }, unreachable: 'down' },
+    ({ granted }) => granted.set('ann', ['team']),
+    { store: 'ann + team' },
+  ],
+  [
     'the history gets no unnamed role either',
     {},
     (decision) => decision.grantRole('kim', 'ops', undefined),
@@ -69,6 +81,16 @@ testDecisions<Change>('end dates', decide, [
       for (const role of ['team', 'ops']) decision.setEndDate('ann', role, undefined);
     },
     /role team is 2031-01-31, and this command does not name that role/,
+  ],
+  [
+    'a role that keeps its date is no obstacle',
+    { users: { ann: 'team 2031-01-31' } },
+    (decision) => {
+      decision.allow(['team']);
+      decision.redated.set('ann', []);
+      decision.grantRole('ann', 'team', '2031-01-31');
+    },
+    { store: 'ann + team' },
   ],
 ]);
 

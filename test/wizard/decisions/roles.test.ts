@@ -47,6 +47,12 @@ const widen = (state: AccessState, text: string): AccessDecision => decideRoleWi
 
 testDecisions('role grant', widen, [
   ['a role that only the store has', unplanned, 'old: read /c/', /no role "old"/],
+  [
+    'a role that the store lacks gets all of its permissions',
+    { storedRoles: { ops: null } },
+    'ops: read /c/',
+    both('ops: read /ops/, read /c/'),
+  ],
   ['a permission that it has', {}, 'team: read /b/', { store: 'team: readwrite /a/, read /b/' }],
   [
     'read and write for one prefix are merged',
@@ -60,6 +66,18 @@ const singleKey = { access: 'read', key: '/k' } as const;
 
 testDecisions('role revoke', (state, text: string) => decideRoleNarrowing(state, roleOf(text)), [
   ['one permission', {}, 'team: read /b/', both('team: readwrite /a/')],
+  [
+    'of a role that the store lacks',
+    { storedRoles: { team: null } },
+    'team: read /b/',
+    { plan: 'team: readwrite /a/' },
+  ],
+  [
+    'while the store is down',
+    { storedRoles: { team: null }, unreachable: 'down' },
+    'team: read /b/',
+    both('team: readwrite /a/'),
+  ],
   ['half of one', {}, 'team: write /a/', both('team: read /a/, read /b/')],
   ['a narrower one stays', { roles: { ops: 'read /a/, read /a/b/' } }, 'ops: read /a/', both('ops: read /a/b/')],
   ['of a role that only the store has', unplanned, 'old: read /old/', { store: 'old: none' }],
