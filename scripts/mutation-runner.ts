@@ -64,12 +64,15 @@ interface MutantRun {
   readonly mutantActivation: 'static' | 'runtime';
   /** The tests that reach the mutant. */
   readonly testFilter?: readonly string[];
+  /** The mutant throws once it has run this often, which ends an endless loop without a timeout. */
+  readonly hitLimit?: number;
 }
 
-async function mutantRun({ activeMutant, mutantActivation, testFilter }: MutantRun): Promise<object> {
+async function mutantRun({ activeMutant, mutantActivation, testFilter, hitLimit }: MutantRun): Promise<object> {
   // After an error, Stryker tries again in a new process.
   if (stryker.currentTestId !== undefined) throw new Error('the dry run has filled the caches of this process');
   const isFresh = !isLoaded;
+  Object.assign(stryker, { hitCount: 0, hitLimit });
   stryker.activeMutant = mutantActivation === 'static' ? activeMutant.id : undefined;
   const error = isFresh ? await loadTests().catch(String) : undefined;
   if (error !== undefined) return { status: 'error', errorMessage: error };
