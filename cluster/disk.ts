@@ -30,10 +30,6 @@ export interface Disk {
 
 /** Makes a file or folder of the real disk durable. */
 export async function syncPath(path: string): Promise<void> {
-  const file = await open(path, 'r');
-  try {
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  await file.sync();
 }

@@ -167,10 +167,15 @@ const codeByText = new Map(codes.map((code) => [statuses[code].text, code]));
 // etcd has no mapping for this error and sends its internal text with the code Unknown.
 codeByText.set('auth: authentication failed, password was given for no password user', 'auth-failed');
 
+/** If the disposal of a `using` resource fails after another error, returns that other error. */
+export const firstError = (error: unknown): unknown =>
+  error instanceof SuppressedError ? firstError(error.suppressed) : error;
+
 /**
  * The status sent to clients. Errors other than ClusterError are bugs; they are sent as Internal, without their text.
  */
-export function toGrpcStatus(error: unknown): Required<WireStatus> {
+export function toGrpcStatus(thrown: unknown): Required<WireStatus> {
+  const error = firstError(thrown);
   if (!(error instanceof ClusterError)) return { code: grpcCodes.INTERNAL, text: 'internal error' };
   const { code, text } = statuses[error.code];
   return { code, text: text ?? error.message };
@@ -189,4 +194,7 @@ export const hasCode = (error: unknown, code: ClusterErrorCode): error is Cluste
 export const isDiskFull = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && (error.code === 'ENOSPC' || error.code === 'EDQUOT');
 
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+export function messageOf(thrown: unknown): string {
+  const error = firstError(thrown);
+  return error instanceof Error ? error.message : String(error);
+}

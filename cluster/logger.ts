@@ -1,5 +1,7 @@
 // Structured logs: one line per event, with etcd's field names where they exist.
 
+import { messageOf } from './errors.ts';
+
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 export type LogFields = Readonly<Record<string, unknown>>;
 
@@ -13,7 +15,11 @@ export interface Logger {
 const severity: Readonly<Record<LogLevel, number>> = { debug: 0, info: 1, warn: 2, error: 3 };
 
 const asText = (value: unknown): unknown =>
-  typeof value === 'bigint' ? BigInt.asUintN(64, value).toString(16) : value instanceof Error ? value.message : value;
+  typeof value === 'bigint'
+    ? BigInt.asUintN(64, value).toString(16)
+    : value instanceof Error
+      ? messageOf(value)
+      : value;
 
 const asJson = (fields: LogFields): string => JSON.stringify(fields, (_, value) => asText(value));
 

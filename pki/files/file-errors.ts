@@ -36,7 +36,10 @@ export async function withFileErrors<Result>(
 ): Promise<Result> {
   try {
     return await work();
-  } catch (cause) {
+  } catch (thrown) {
+    // If closing the file has failed too, the first error counts.
+    let cause = thrown;
+    while (cause instanceof SuppressedError) cause = cause.suppressed;
     if (cause instanceof PkiError) throw cause;
     const errno = errnoOf(cause);
     const [kind, what, hint] = explanations[errno] ?? (['file-failed', String(cause), 'check the disk'] as const);

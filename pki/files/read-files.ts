@@ -77,12 +77,8 @@ export const readBytes = (path: string, maxBytes: number): Promise<Buffer> =>
     const found = statSync(path);
     if (found.isFIFO()) claimPipe(path, found.ino);
     if (found.isFile() && found.size > 0) return readSized(path, found.size, maxBytes);
-    const file = await open(path, 'r');
-    try {
-      return await readStream(file, maxBytes);
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path, 'r');
+    return await readStream(file, maxBytes);
   });
 
 function readSized(path: string, size: number, maxBytes: number): Buffer {
@@ -90,7 +86,7 @@ function readSized(path: string, size: number, maxBytes: number): Buffer {
   const bytes = Buffer.allocUnsafe(length);
   const file = openSync(path, 'r');
   try {
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const count = readSync(file, bytes, at, length - at, null);
       at += count;
       if (count === 0 || at === size || at === length) return bytes.subarray(0, at);
@@ -109,13 +105,9 @@ async function readStream(file: FileHandle, maxBytes: number): Promise<Buffer> {
 /** Reads at most `length` bytes of a file, starting at `at`. */
 export const readByteRange = (path: string, at: number, length: number): Promise<Buffer> =>
   withFileErrors('read', path, async () => {
-    const file = await open(path, 'r');
-    try {
-      const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, at);
-      return buffer.subarray(0, bytesRead);
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path, 'r');
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, at);
+    return buffer.subarray(0, bytesRead);
   });
 
 /** Returns a file's status, or undefined if it is missing. Follows symbolic links, like stat(2). */

@@ -294,6 +294,10 @@ export class Ledger {
     await closeTables(this.#tables);
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   /**
    * Waits for the next shared transaction, so that certificates signed within a few milliseconds are recorded together.
    */

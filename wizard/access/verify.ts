@@ -174,13 +174,9 @@ async function checkWithoutPermission(store: UsersAndRoles, workspace: Workspace
   const { plan, dir, signal } = workspace;
   const user = await userToTry(workspace);
   if (user === undefined) return undefined;
-  const client = await connectAs(user.name, plan, dir);
-  try {
-    // Use the permissions in the store rather than the plan. The store may grant more, which the caller reports.
-    const { outcome, said } = await testDeniedRead(client, effectiveUserPermissions(store, user.name), signal);
-    if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);
-    return outcome === 'ok' ? user.name : undefined;
-  } finally {
-    client.close();
-  }
+  await using client = await connectAs(user.name, plan, dir);
+  // Use the permissions in the store rather than the plan. The store may grant more, which the caller reports.
+  const { outcome, said } = await testDeniedRead(client, effectiveUserPermissions(store, user.name), signal);
+  if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);
+  return outcome === 'ok' ? user.name : undefined;
 }

@@ -16,6 +16,7 @@ import { resumeHint, WizardError } from '../util/errors/errors.ts';
 import { beginWork } from '../util/errors/work.ts';
 import { ignoredModes, ignoresModes } from '../util/file-modes.ts';
 import { pluralize } from '../util/format.ts';
+import { withResource } from '../util/resources.ts';
 import { type ArtifactChange, artifactPhases, createChange } from './artifact.ts';
 import { updateBundles } from './bundles.ts';
 import { asDamagedKit, type DamagedKit, warnsOfDamagedKits } from './damaged-kits.ts';
@@ -196,12 +197,7 @@ export async function applyArtifacts(
   workspace: Workspace,
   options: ArtifactOptions = {},
 ): Promise<readonly ApplyStep[]> {
-  const lock = await takeLock(workspace.dir);
-  try {
-    return await work(workspace, options, lock.interrupted?.pid);
-  } finally {
-    await lock.release();
-  }
+  return withResource(await takeLock(workspace.dir), (lock) => work(workspace, options, lock.interrupted?.pid));
 }
 
 async function work(
@@ -219,16 +215,15 @@ async function work(
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now(), withDefaults(workspace, options)))];
   if (interruptedPid !== undefined || swept > 0) say(describeInterruption(interruptedPid, steps.length, options));
-  const run = new ArtifactRunContext(workspace, options.passwords);
-  let done = 0;
-  const take = async (step: ApplyStep): Promise<void> => {
-    progress?.(done, steps.length, step);
-    const notes = await handlerOf(step.artifact).take(run, step.action);
-    done += 1;
-    progress?.(done, steps.length, step);
-    for (const note of notes) (step.artifact.kind === 'surplus' ? detail : say)(note);
-  };
-  try {
+  return withResource(new ArtifactRunContext(workspace, options.passwords), async (run) => {
+    let done = 0;
+    const take = async (step: ApplyStep): Promise<void> => {
+      progress?.(done, steps.length, step);
+      const notes = await handlerOf(step.artifact).take(run, step.action);
+      done += 1;
+      progress?.(done, steps.length, step);
+      for (const note of notes) (step.artifact.kind === 'surplus' ? detail : say)(note);
+    };
     await checkEndDates(workspace, options);
     await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
@@ -254,9 +249,7 @@ async function work(
         plan.members.map(({ name }) => name),
       );
     return steps;
-  } finally {
-    await run.close();
-  }
+  });
 }
 
 async function protectKeys({ plan, dir, report }: Workspace, steps: readonly ApplyStep[]): Promise<void> {

@@ -55,4 +55,8 @@ export class ArtifactRunContext {
     // If the CA could not be opened, the step that needed it has reported that.
     for (const opened of [this.#authority, this.#outgoing]) await (await opened?.catch(() => undefined))?.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }

@@ -27,6 +27,7 @@ import { mapConcurrent } from '../util/concurrent.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { command } from '../util/errors/hints.ts';
 import { beginWork } from '../util/errors/work.ts';
+import { withResource } from '../util/resources.ts';
 import type { ManagedCertificate } from './managed.ts';
 
 interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
@@ -86,9 +87,9 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
   await refuseRevokedElsewhere(dir, held, now());
   for (const { artifact } of held)
     if (artifact.path.startsWith(membersFolder)) await requirePeerNameKept(dir, artifact.request.names);
-  const lock = await takeLock(dir);
-  const run = new ArtifactRunContext({ dir, now, passphrases });
-  try {
+  return withResource(new AsyncDisposableStack(), async (opened) => {
+    opened.use(await takeLock(dir));
+    const run = opened.use(new ArtifactRunContext({ dir, now, passphrases }));
     const notes: string[] = [];
     const renewals = await mapConcurrent(
       held,
@@ -104,10 +105,7 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
       beginWork();
     }
     return notes;
-  } finally {
-    await run.close();
-    await lock.release();
-  }
+  });
 }
 
 async function withNewKey(run: ArtifactRunContext, artifact: KeyPairArtifact): Promise<readonly string[]> {

@@ -15,6 +15,7 @@ import { certificateLimit } from '../plan/enforcer.ts';
 import type { Plan } from '../plan/plan.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import type { SkippedCheck } from '../util/errors/skipped.ts';
+import { withResource } from '../util/resources.ts';
 import { requireRevocationRecords } from './compromised-keys.ts';
 import { pkiFolder } from './layout.ts';
 import { readDirPlan } from './plan-store.ts';
@@ -108,12 +109,7 @@ export async function withDirLedger<Result>(
   work: (ledger: Ledger) => Result | Promise<Result>,
   folder = pkiFolder,
 ): Promise<Result> {
-  const ledger = await openLedger(join(dir, folder));
-  try {
-    return await work(ledger);
-  } finally {
-    await ledger.close();
-  }
+  return withResource(await openLedger(join(dir, folder)), work);
 }
 
 /**
@@ -125,14 +121,11 @@ export async function withDirLedgers<Result>(
   work: (ledgers: readonly [Ledger, ...Ledger[]]) => Result | Promise<Result>,
 ): Promise<Result> {
   const [, ...folders] = await listCaFolders(dir);
-  return withDirLedger({ dir }, async (own) => {
-    const others: Ledger[] = [];
-    try {
-      for (const folder of folders) others.push(await openLedger(join(dir, folder)));
-      return await work([own, ...others]);
-    } finally {
-      for (const ledger of others) await ledger.close();
-    }
+  return withResource(new AsyncDisposableStack(), async (opened) => {
+    const open = async (folder: string): Promise<Ledger> => opened.use(await openLedger(join(dir, folder)));
+    const ledgers: [Ledger, ...Ledger[]] = [await open(pkiFolder)];
+    for (const folder of folders) ledgers.push(await open(folder));
+    return work(ledgers);
   });
 }
 
@@ -151,10 +144,8 @@ export async function withOptionalLedger<Result>(
       skip({ where: dir, check: 'comparison with the ledger', why: error.message });
     return work(undefined);
   }
-  try {
+  return withResource(ledger, async () => {
     const authorities = await readCertificates(join(dir, pkiFolder, authorityFiles.certificate));
-    return await work({ authorities, find: (serial) => ledger.find(serial) });
-  } finally {
-    await ledger.close();
-  }
+    return work({ authorities, find: (serial) => ledger.find(serial) });
+  });
 }

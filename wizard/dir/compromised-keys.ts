@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { authorityFiles, openLedger, PkiError, pathExists, readRevocationList } from '#pki';
 import { command } from '../util/errors/hints.ts';
+import { withResource } from '../util/resources.ts';
 import { knownCaFolders, trustedCaFolders } from './rotation-stage.ts';
 
 const hasLedger = (dir: string, folder: string): Promise<boolean> =>
@@ -28,12 +29,7 @@ export async function readCompromisedKeys(dir: string, { skipDamaged = false } =
 }
 
 async function readLedgerKeys(folder: string): Promise<ReadonlySet<string>> {
-  const ledger = await openLedger(folder);
-  try {
-    return ledger.compromisedKeys();
-  } finally {
-    await ledger.close();
-  }
+  return withResource(await openLedger(folder), (ledger) => ledger.compromisedKeys());
 }
 
 /**

@@ -7,6 +7,7 @@ import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } 
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../util/errors/errors.ts';
 import { parseJson } from '../util/input.ts';
+import { withResource } from '../util/resources.ts';
 import { runFolder } from './layout.ts';
 import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.ts';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from './process-identity.ts';
@@ -31,11 +32,17 @@ const shape = z.object({
 type Holder = ProcessIdentity & { readonly command?: string };
 
 /** The exclusive lock on DIR. */
-export interface Lock {
+export interface Lock extends AsyncDisposable {
   /** The dead process whose lock was taken over, if any. Its work may be unfinished. */
   readonly interrupted: ProcessIdentity | undefined;
   release(): Promise<void>;
 }
+
+const toLock = (interrupted: Lock['interrupted'], release: Lock['release']): Lock => ({
+  interrupted,
+  release,
+  [Symbol.asyncDispose]: release,
+});
 
 interface LockOptions {
   /** The holder's command, such as `user add`. Other commands show it while they wait. */
@@ -101,14 +108,14 @@ async function untilReleased(dir: string, path: string, content: string, deadlin
  */
 export async function takeLock(dir: string, options: LockOptions = {}): Promise<Lock> {
   const held = heldHere.getStore()?.get(dir);
-  if (held !== undefined) return { interrupted: held.interrupted, release: async () => {} };
+  if (held !== undefined) return toLock(held.interrupted, async () => {});
   const owner = await foreignOwner(dir);
   const lock = await lockFile(dir, 'apply.lock', options);
   const release = async (): Promise<void> => {
     if (owner !== undefined) await chownTree(owner);
     await lock.release();
   };
-  return { interrupted: lock.interrupted, release };
+  return toLock(lock.interrupted, release);
 }
 
 /**
@@ -146,7 +153,7 @@ async function lockFile(dir: string, name: string, options: LockOptions): Promis
   }
   // Keep the lock readable for DIR's owner in case this process is killed.
   if (owner !== undefined) await chownTree(owner, folder);
-  return { interrupted, release: () => rm(path, { force: true }) };
+  return toLock(interrupted, () => rm(path, { force: true }));
 }
 
 /**
@@ -159,12 +166,11 @@ export async function withLock<Result>(
   options: LockOptions,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  const lock = await takeLock(dir, options);
-  try {
-    return await heldHere.run(new Map(heldHere.getStore()).set(dir, lock), work);
-  } catch (error) {
-    return await rethrowWithOwnerHint(dir, error);
-  } finally {
-    await lock.release();
-  }
+  return withResource(await takeLock(dir, options), async (lock) => {
+    try {
+      return await heldHere.run(new Map(heldHere.getStore()).set(dir, lock), work);
+    } catch (error) {
+      return await rethrowWithOwnerHint(dir, error);
+    }
+  });
 }

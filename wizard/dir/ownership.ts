@@ -82,29 +82,21 @@ export async function rethrowWithOwnerHint(dir: string, error: unknown): Promise
  * that the owner can't redirect root to system files.
  */
 async function giveFolder(owner: Owner, path: string): Promise<void> {
-  const folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  try {
-    await giveOpen(owner, folder);
-    const here = `/proc/self/fd/${folder.fd}`;
-    for (const entry of await readdir(here, { withFileTypes: true })) {
-      const inside = join(here, entry.name);
-      const giving = entry.isDirectory() ? giveFolder(owner, inside) : giveFile(owner, inside);
-      // Ignore failures: running members delete files, and some file systems have no owners.
-      await giving.catch(() => {});
-    }
-  } finally {
-    await folder.close();
+  await using folder = await open(path, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  await giveOpen(owner, folder);
+  const here = `/proc/self/fd/${folder.fd}`;
+  for (const entry of await readdir(here, { withFileTypes: true })) {
+    const inside = join(here, entry.name);
+    const giving = entry.isDirectory() ? giveFolder(owner, inside) : giveFile(owner, inside);
+    // Ignore failures: running members delete files, and some file systems have no owners.
+    await giving.catch(() => {});
   }
 }
 
 async function giveFile(owner: Owner, path: string): Promise<void> {
-  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
-  try {
-    // Skip files with several hard links: another link may be a system file.
-    if ((await file.stat()).nlink === 1) await giveOpen(owner, file);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  // Skip files with several hard links: another link may be a system file.
+  if ((await file.stat()).nlink === 1) await giveOpen(owner, file);
 }
 
 async function giveOpen({ uid, gid }: Owner, file: FileHandle): Promise<void> {

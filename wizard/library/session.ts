@@ -18,6 +18,7 @@ import { ensureRootKit } from '../operations/root-kit.ts';
 import { type ExitCode, exitCodes, WizardError } from '../util/errors/errors.ts';
 import { withDir } from '../util/errors/hints.ts';
 import { addStoreHint } from '../util/errors/store-hints.ts';
+import { firstError } from '../util/errors/suppressed.ts';
 import { stepsLeft, trackWork } from '../util/errors/work.ts';
 import type { OpenClusterOptions, OperationOptions } from './types.ts';
 
@@ -57,7 +58,7 @@ export function withSession<Result>(
       return await withSshPool({ signal, warn: onWarning }, () => work(session));
     } catch (error) {
       if (signal.aborted) throw new WizardError('cancelled', 'the operation was aborted', { cause: error });
-      throw addStoreHint(error);
+      throw addStoreHint(firstError(error));
     }
   });
 }

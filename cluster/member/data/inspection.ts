@@ -30,22 +30,14 @@ export async function readDataDirClusterId(root: string): Promise<string | undef
  * @throws {@link ClusterError} `data-dir-refused` when there is no log or another process uses it; `log-damaged`
  */
 export async function readDataDirLastEntry(root: string): Promise<LastEntry> {
-  const lock = await FolderLock.take(root);
-  try {
-    return await lastEntry(dataDir(root));
-  } finally {
-    lock.release();
-  }
+  using _lock = await FolderLock.take(root);
+  return await lastEntry(dataDir(root));
 }
 
 async function lastEntry(dir: DataDir): Promise<LastEntry> {
-  const log = await Log.open(nodeDisk, dir.log);
-  try {
-    const index = log.lastIndex();
-    return { index, term: log.term(index) ?? log.mark().term };
-  } finally {
-    await log.close();
-  }
+  await using log = await Log.open(nodeDisk, dir.log);
+  const index = log.lastIndex();
+  return { index, term: log.term(index) ?? log.mark().term };
 }
 
 /**
@@ -55,18 +47,14 @@ async function lastEntry(dir: DataDir): Promise<LastEntry> {
  * @throws {@link ClusterError} `data-dir-refused` when another process uses the data; `store-damaged`
  */
 export async function* snapshotDataDir(root: string, scratch: string): AsyncGenerator<Uint8Array> {
-  const lock = await FolderLock.take(root);
+  using _lock = await FolderLock.take(root);
+  const { term } = await lastEntry(dataDir(root));
+  const backend = await Backend.open({ path: join(dataDir(root).store, 'data.mdb'), inline: true });
+  const maintenance = new Maintenance({ view: () => backend.view(), term: () => toTerm(term), folder: scratch });
+  const file = await maintenance.snapshot().finally(() => backend.close());
   try {
-    const { term } = await lastEntry(dataDir(root));
-    const backend = await Backend.open({ path: join(dataDir(root).store, 'data.mdb'), inline: true });
-    const maintenance = new Maintenance({ view: () => backend.view(), term: () => toTerm(term), folder: scratch });
-    const file = await maintenance.snapshot().finally(() => backend.close());
-    try {
-      yield* file.chunks();
-    } finally {
-      await file.close();
-    }
+    yield* file.chunks();
   } finally {
-    lock.release();
+    await file.close();
   }
 }

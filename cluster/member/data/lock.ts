@@ -45,6 +45,10 @@ export class FolderLock {
     this.#release?.();
     this.#release = undefined;
   }
+
+  [Symbol.dispose](): void {
+    this.release();
+  }
 }
 
 const held = (folder: string, holder: string, cause: unknown): ClusterError =>

@@ -26,15 +26,11 @@ export async function walFiles(data: string): Promise<string[]> {
 export async function readWalClusterId(data: string): Promise<string | undefined> {
   const [first] = await walFiles(data);
   if (first === undefined) return undefined;
-  const file = await open(first);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), { position: 0 });
-    for (const { type, content } of walRecords(buffer.subarray(0, bytesRead)))
-      if (type === recordTypes.metadata) return numberIn(content, 2).toString(16);
-    return undefined;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(first);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(headBytes), { position: 0 });
+  for (const { type, content } of walRecords(buffer.subarray(0, bytesRead)))
+    if (type === recordTypes.metadata) return numberIn(content, 2).toString(16);
+  return undefined;
 }
 
 /**
@@ -83,7 +79,7 @@ export interface WalRecord {
 
 /** Yields records up to the first incomplete frame: WAL files are preallocated with zeros. */
 export function* walRecords(file: Buffer): Generator<WalRecord> {
-  for (let at = 0; at + 8 <= file.length; ) {
+  for (let at = 0; at + 8 <= file.length;) {
     const frame = file.readBigUInt64LE(at);
     const length = Number(frame & 0xff_ffff_ffff_ffffn);
     const padding = frame >> 63n === 1n ? Number((frame >> 56n) & 7n) : 0;

@@ -47,26 +47,22 @@ export async function restoreState(
   { path, members, removed, bump }: StateOrder,
   reading: SnapshotReadOptions,
 ): Promise<RestoredState> {
-  const backend = await Backend.open({ path });
-  try {
-    const changes = await importHistory(snapshot, backend, bump, reading);
-    const leases = importLeases(snapshot, backend);
-    importAccess(snapshot, backend);
-    backend.transact(restoredIndex, () => new Members(backend.table).initialise(members, removed));
-    await backend.commit();
-    const kv = await swept(backend, reading);
-    const auth = new Auth(backend.table, new SimpleTokenStore({ now: () => 0 }));
-    return {
-      revision: kv.revision,
-      changes,
-      leases,
-      authEnabled: auth.enabled,
-      users: auth.users().length,
-      roles: auth.roles().length,
-    };
-  } finally {
-    await backend.close();
-  }
+  await using backend = await Backend.open({ path });
+  const changes = await importHistory(snapshot, backend, bump, reading);
+  const leases = importLeases(snapshot, backend);
+  importAccess(snapshot, backend);
+  backend.transact(restoredIndex, () => new Members(backend.table).initialise(members, removed));
+  await backend.commit();
+  const kv = await swept(backend, reading);
+  const auth = new Auth(backend.table, new SimpleTokenStore({ now: () => 0 }));
+  return {
+    revision: kv.revision,
+    changes,
+    leases,
+    authEnabled: auth.enabled,
+    users: auth.users().length,
+    roles: auth.roles().length,
+  };
 }
 
 async function importHistory(snapshot: SnapshotReader, backend: Backend, bump: number, reading: SnapshotReadOptions) {

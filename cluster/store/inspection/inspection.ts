@@ -39,12 +39,8 @@ export async function verifyPages(
  */
 export async function verifyStoreFile(path: string): Promise<StoreChecksums> {
   if (!existsSync(path)) throw storeDamagedError(path, 'it does not exist');
-  const file = PageFile.open(path);
-  try {
-    return await verifyPages(file);
-  } finally {
-    file.close();
-  }
+  using file = PageFile.open(path);
+  return await verifyPages(file);
 }
 
 /** Runs the next step. An out-of-bounds offset in a page is reported as corruption. */

@@ -79,6 +79,10 @@ export class PageFile {
     closeSync(this.#file);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #readMeta(at: number): Meta {
     const page = Buffer.alloc(pageHeaderBytes + metaAt.end);
     if (readAt(this.#file, page, at) < page.length)

@@ -3,14 +3,14 @@
 
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { cacheFolder } from '../../util/fast-loading.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 
 export interface DownloadOptions {
   readonly signal: AbortSignal;
@@ -170,27 +170,26 @@ export async function downloadPackage(
   const path = join(cacheFolder(), 'packages', `${name.replace('/', '+')}-${version}.tgz`);
   if (await pathExists(path)) return readFile(path);
   progress(`downloading ${name} ${version}`);
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  try {
-    const args = ['pack', `${name}@${version}`, '--ignore-scripts', '--loglevel=error'];
-    await promisify(execFile)('npm', args, { cwd: folder, signal, timeout: timeoutMs });
-    const [file = ''] = await readdir(folder);
-    const content = await readFile(join(folder, file));
-    await saveInCache(path, content);
-    return content;
-  } catch (cause) {
-    signal.throwIfAborted();
-    const { stderr, message } = cause as Error & { readonly stderr?: string };
-    const hint = `it needs npm and its registry; or run quorate program FILE.tar.gz on another machine, then ${command('deploy --program FILE.tar.gz')}`;
-    throw new UnavailableError(
-      'engine-missing',
-      `can't download ${name} ${version}: ${stderr?.split('\n')[0] || message}`,
-      {
-        cause,
-        hint,
-      },
-    );
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  return withTemporaryFolder(async (folder) => {
+    try {
+      const args = ['pack', `${name}@${version}`, '--ignore-scripts', '--loglevel=error'];
+      await promisify(execFile)('npm', args, { cwd: folder, signal, timeout: timeoutMs });
+      const [file = ''] = await readdir(folder);
+      const content = await readFile(join(folder, file));
+      await saveInCache(path, content);
+      return content;
+    } catch (cause) {
+      signal.throwIfAborted();
+      const { stderr, message } = cause as Error & { readonly stderr?: string };
+      const hint = `it needs npm and its registry; or run quorate program FILE.tar.gz on another machine, then ${command('deploy --program FILE.tar.gz')}`;
+      throw new UnavailableError(
+        'engine-missing',
+        `can't download ${name} ${version}: ${stderr?.split('\n')[0] || message}`,
+        {
+          cause,
+          hint,
+        },
+      );
+    }
+  });
 }

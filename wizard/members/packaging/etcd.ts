@@ -1,10 +1,11 @@
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
-import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
+import { stat, writeFile } from 'node:fs/promises';
 import { machine, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { WizardError } from '../../util/errors/errors.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 import { downloadEtcd, etcdSums, isVersion, readVerified } from './downloads.ts';
 import { readElfArchitecture, readElfRequirements } from './elf.ts';
 import { type DeployedRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.ts';
@@ -98,13 +99,10 @@ const printVersion = async (file: string): Promise<string> =>
   (await promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs })).stdout;
 
 async function printVersionOfCopy(etcd: Uint8Array): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  try {
+  return withTemporaryFolder(async (folder) => {
     await writeFile(join(folder, 'etcd'), etcd, { mode: 0o700 });
     return await printVersion(join(folder, 'etcd'));
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }
 
 /** Asks the binary; if it can't run here, takes the version from the official name of the archive. */

@@ -3,13 +3,14 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:fs';
-import { access, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { access, mkdir, writeFile } from 'node:fs/promises';
 import { machine, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { EtcdClient } from '#cluster';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 import { mainPath, type Platform, releaseFiles } from './contents.ts';
 import { readEntryContent, type TarEntry } from './tar.ts';
 
@@ -35,13 +36,9 @@ async function unpack(files: readonly TarEntry[], home: string): Promise<void> {
 
 /** A write needs the log and the store, and a password needs bcrypt. */
 async function useMember(endpoint: string): Promise<void> {
-  const client = EtcdClient.connect({ endpoints: [endpoint] });
-  try {
-    await client.put('trial', '1', { timeoutMs });
-    await client.auth.userAdd('trial', 'trial', { timeoutMs });
-  } finally {
-    await client.close();
-  }
+  await using client = EtcdClient.connect({ endpoints: [endpoint] });
+  await client.put('trial', '1', { timeoutMs });
+  await client.auth.userAdd('trial', 'trial', { timeoutMs });
 }
 
 /**
@@ -76,22 +73,22 @@ async function runMember(home: string): Promise<string | undefined> {
 
 async function testRelease(platform: Platform): Promise<void> {
   if (!canLoad(platform)) return;
-  const home = await mkdtemp(join(tmpdir(), 'quorate-release-'));
-  try {
-    await unpack(releaseFiles(platform), home);
-    // A file system with noexec can't load native code.
-    const mayRun = await access(join(home, mainPath), constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    const failure = mayRun ? await runMember(home) : undefined;
-    if (failure === undefined) return;
-    throw new WizardError('engine-missing', `a member does not run from this installation's release:\n${failure}`, {
-      hint: 'install Quorate again, with its optional dependencies',
-    });
-  } finally {
-    await rm(home, { recursive: true, force: true });
-  }
+  return withTemporaryFolder(
+    async (home) => {
+      await unpack(releaseFiles(platform), home);
+      // A file system with noexec can't load native code.
+      const mayRun = await access(join(home, mainPath), constants.X_OK).then(
+        () => true,
+        () => false,
+      );
+      const failure = mayRun ? await runMember(home) : undefined;
+      if (failure === undefined) return;
+      throw new WizardError('engine-missing', `a member does not run from this installation's release:\n${failure}`, {
+        hint: 'install Quorate again, with its optional dependencies',
+      });
+    },
+    join(tmpdir(), 'quorate-release-'),
+  );
 }
 
 const passed = new WeakSet<Platform>();

@@ -2,8 +2,7 @@
 // never serves a client without checking its permissions.
 
 import { createHmac } from 'node:crypto';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type AccessDeclaration, formatHexId } from '#cluster';
@@ -14,6 +13,7 @@ import { hashPassword, readPassword } from '../../dir/passwords.ts';
 import { type Member, type Plan, peerUrl, usersOf } from '../../plan/plan.ts';
 import { activeRoles } from '../../plan/until.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 import { declareAccess } from '../client/declared-access.ts';
 import { type Archive, toArchive } from '../packaging/release.ts';
 import { privateEntries, streamCompressedTar } from '../packaging/tar.ts';
@@ -97,14 +97,11 @@ export function firstDataPacker(site: Site): (member: Member) => Promise<PackedF
     const { name } = member;
     derived ??= derive();
     const { access, mark } = await derived;
-    const scratch = await mkdtemp(join(tmpdir(), 'quorate-'));
-    try {
+    return withTemporaryFolder(async (scratch) => {
       const folder = join(scratch, 'data');
       const { clusterId, memberIds } = await create(plan, new Map([[name, folder]]), access, mark);
       const archive = toArchive(await buffer(streamCompressedTar(await privateEntries(folder))));
       return { archive, ids: [formatHexId(clusterId), String(memberIds.get(name)), peerUrl(member)] };
-    } finally {
-      await rm(scratch, { recursive: true, force: true });
-    }
+    });
   };
 }

@@ -1,14 +1,14 @@
 // With the CA's key, a cluster can be adopted without a client certificate.
 
 import { KeyObject } from 'node:crypto';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ClientAuthority, generateKey, keyToPem, pemOf, privateMode } from '#pki';
 import type { SuppliedCa } from '../../certificates/ca.ts';
 import type { Credentials } from '../../members/client/handshake.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
 import { usageError } from '../../util/errors/usage.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 
 const validity = { days: 1, minutes: 15 };
 
@@ -32,13 +32,10 @@ export async function withTemporaryClient<Result>(
   work: (files: Readonly<Record<'cert' | 'key', string>>) => Promise<Result>,
 ): Promise<Result> {
   const { cert, key } = await issueTemporaryClient(ca, now);
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  const files = { cert: join(folder, 'root.crt'), key: join(folder, 'root.key') };
-  try {
+  return withTemporaryFolder(async (folder) => {
+    const files = { cert: join(folder, 'root.crt'), key: join(folder, 'root.key') };
     await writeFile(files.cert, cert, { mode: privateMode });
     await writeFile(files.key, key, { mode: privateMode });
     return await work(files);
-  } finally {
-    await rm(folder, { recursive: true, force: true });
-  }
+  });
 }

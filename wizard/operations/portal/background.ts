@@ -74,29 +74,25 @@ export async function startBackgroundPortal(workspace: Workspace): Promise<void>
   if ((await isPortalRunning(workspace.plan, workspace)) && !(await runsOtherBuild(dir))) return;
   await stopBackgroundPortal(dir);
   await ensureFolder(join(dir, runFolder));
-  const log = await open(portalLogPath(dir), 'a+', privateMode);
-  try {
-    const { size } = await log.stat();
-    const owner = await foreignOwner(dir);
-    if (owner !== undefined) await chownTree(owner);
-    // With --folder, the portal needs neither DIR's lock nor the passphrase of the CA key.
-    const args = [mainScriptPath, 'portal', '--folder', join(dir, portalFolder())];
-    // STATE_DIRECTORY is a colon-separated list, so it can't hold a path with a colon. A relative path avoids that, and
-    // works because the portal runs in DIR.
-    const environment = { ...process.env, STATE_DIRECTORY: relative(dir, journalFolderIn(dir)) };
-    const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
-    child.unref();
-    const identity = processIdentity(child.pid ?? 0);
-    await replaceFile(recordPath(dir), JSON.stringify({ ...identity, codeId: ownCode().codeId }), privateMode);
-    if (await waitForPortal(workspace, () => mayBeAlive(identity))) return;
-    await stopBackgroundPortal(dir);
-    const { buffer, bytesRead } = await log.read({ position: size });
-    const [, reason = 'it does not respond at portal.host', hint = `its log is ${portalLogPath(dir)}`] =
-      /^error: (.*)(?:\nhint: (.*))?/m.exec(buffer.toString('utf8', 0, bytesRead)) ?? [];
-    throw new WizardError('not-running', `the portal did not start: ${reason}`, { hint });
-  } finally {
-    await log.close();
-  }
+  await using log = await open(portalLogPath(dir), 'a+', privateMode);
+  const { size } = await log.stat();
+  const owner = await foreignOwner(dir);
+  if (owner !== undefined) await chownTree(owner);
+  // With --folder, the portal needs neither DIR's lock nor the passphrase of the CA key.
+  const args = [mainScriptPath, 'portal', '--folder', join(dir, portalFolder())];
+  // STATE_DIRECTORY is a colon-separated list, so it can't hold a path with a colon. A relative path avoids that, and
+  // works because the portal runs in DIR.
+  const environment = { ...process.env, STATE_DIRECTORY: relative(dir, journalFolderIn(dir)) };
+  const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
+  child.unref();
+  const identity = processIdentity(child.pid ?? 0);
+  await replaceFile(recordPath(dir), JSON.stringify({ ...identity, codeId: ownCode().codeId }), privateMode);
+  if (await waitForPortal(workspace, () => mayBeAlive(identity))) return;
+  await stopBackgroundPortal(dir);
+  const { buffer, bytesRead } = await log.read({ position: size });
+  const [, reason = 'it does not respond at portal.host', hint = `its log is ${portalLogPath(dir)}`] =
+    /^error: (.*)(?:\nhint: (.*))?/m.exec(buffer.toString('utf8', 0, bytesRead)) ?? [];
+  throw new WizardError('not-running', `the portal did not start: ${reason}`, { hint });
 }
 
 export async function isBackgroundPortalAlive(dir: string): Promise<boolean> {

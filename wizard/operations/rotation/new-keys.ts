@@ -5,6 +5,7 @@ import { ArtifactRunContext } from '../../artifacts/run-context.ts';
 import { listCertificates, readCertificates } from '../../certificates/managed.ts';
 import { issuedFolder, pkiFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
+import { withResource } from '../../util/resources.ts';
 
 // Replaces the keys that `--new-keys` covers but apply does not. For the plan's keys, see artifacts/issuer.ts.
 
@@ -18,14 +19,11 @@ export async function reissueAdHocCertificates(workspace: Workspace): Promise<vo
   const listed = (await listCertificates(plan, dir)).filter(({ artifact }) =>
     artifact.path.startsWith(issuedFolder('')),
   );
-  const run = new ArtifactRunContext(workspace);
-  try {
+  return withResource(new ArtifactRunContext(workspace), async (run) => {
     for (const { artifact, certificate, standing } of await readCertificates(listed, dir, now())) {
       if (standing === 'revoked' || certificate === undefined || isSignedBy(certificate, authority.certificate))
         continue;
       await handlerOf(artifact).take(run, 'replace');
     }
-  } finally {
-    await run.close();
-  }
+  });
 }

@@ -1,7 +1,6 @@
 // Finds the newest authentic copies of DIR.
 
-import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder } from '#pki';
 import {
@@ -19,6 +18,7 @@ import { openRootShell } from '../../members/runtime/ssh/root-shell.ts';
 import type { SshTarget } from '../../members/runtime/ssh/ssh.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { withTemporaryFolder } from '../../util/resources.ts';
 import { isSameCopy, latestCopies } from './copy-lineage.ts';
 
 export interface VerifiedDirCopy {
@@ -99,15 +99,14 @@ export async function fetchLatestDirCopies(
   hosts: readonly SshTarget[],
   fingerprints: readonly string[],
 ): Promise<LatestDirCopies> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  const script =
-    'cd /var/backups && ls quorate*/dir.copy >/dev/null 2>&1 || { echo "it has no copy of DIR" >&2; exit 1; }; tar -cf - quorate*/dir.copy | gzip -1';
-  const fetch = async (host: SshTarget, at: number): Promise<void> => {
-    const shell = await openRootShell(plan, { ...host, ssh: host.ssh ?? host.host }, session);
-    const output = (chunks: AsyncIterable<Buffer>) => unpackStream(chunks, join(folder, String(at)), maxDirCopyBytes);
-    await shell.run(script, [], { signal: session.signal, output });
-  };
-  try {
+  return withTemporaryFolder(async (folder) => {
+    const script =
+      'cd /var/backups && ls quorate*/dir.copy >/dev/null 2>&1 || { echo "it has no copy of DIR" >&2; exit 1; }; tar -cf - quorate*/dir.copy | gzip -1';
+    const fetch = async (host: SshTarget, at: number): Promise<void> => {
+      const shell = await openRootShell(plan, { ...host, ssh: host.ssh ?? host.host }, session);
+      const output = (chunks: AsyncIterable<Buffer>) => unpackStream(chunks, join(folder, String(at)), maxDirCopyBytes);
+      await shell.run(script, [], { signal: session.signal, output });
+    };
     const failures: WizardError[] = [];
     // One at a time, because ssh may prompt.
     for (const [at, host] of hosts.entries())
@@ -115,7 +114,5 @@ export async function fetchLatestDirCopies(
     if (failures.length === hosts.length) throw failures[0];
     for (const { message } of failures) session.report.say(`warning: ${message}`);
     return await findLatestDirCopies(session, folder, fingerprints, hosts.map(({ name }) => name).join(', '));
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  });
 }

@@ -16,6 +16,7 @@ import { openWorkspace, reopenWorkspace, type Workspace } from '../../members/wo
 import { enforcerOf } from '../../plan/enforcer.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
+import { firstMessage } from '../../util/errors/suppressed.ts';
 
 const checkMs = 1_000;
 /** The plan and root's certificate are read again after this many checks, and after a failure. */
@@ -64,7 +65,7 @@ export async function endGrantsLocally(session: Session): Promise<void> {
       await watch(openWorkspace(session, plan));
     } catch (error) {
       // No failure ends the process, because the members or DIR may be repaired at any time.
-      const failure = error instanceof Error ? error.message : String(error);
+      const failure = firstMessage(error);
       if (failure !== lastFailure && !signal.aborted) report.warn(failure);
       lastFailure = failure;
     }

@@ -5,6 +5,7 @@ import { handlerOf } from '../../artifacts/kinds.ts';
 import { portalArtifacts } from '../../artifacts/portal.ts';
 import { readPkiState } from '../../artifacts/reference.ts';
 import { ArtifactRunContext } from '../../artifacts/run-context.ts';
+import { withResource } from '../../util/resources.ts';
 import { revokeCertificatesOfRemovedUsers } from '../credentials/revoke.ts';
 import type { UpkeepJob } from './task.ts';
 
@@ -24,14 +25,13 @@ export async function renewPortalCa({ workspace, did }: UpkeepJob, caExpiry: Dat
   if (change !== undefined && change.action !== 'renew') return;
   const present = await readCertificate(join(dir, authority.path));
   if (now() < earlyRenewalTime(present) || present.notAfter >= caExpiry) return;
-  const run = new ArtifactRunContext({ dir, now, passphrases });
-  try {
-    await take(run, 'renew');
-    did(`renewed ${title}`);
-  } catch (error) {
-    // A missing passphrase is no failure yet, because the CA can be renewed manually once it is due.
-    if (change !== undefined || !(error instanceof PkiError && error.code === 'passphrase-needed')) throw error;
-  } finally {
-    await run.close();
-  }
+  return withResource(new ArtifactRunContext({ dir, now, passphrases }), async (run) => {
+    try {
+      await take(run, 'renew');
+      did(`renewed ${title}`);
+    } catch (error) {
+      // A missing passphrase is no failure yet, because the CA can be renewed manually once it is due.
+      if (change !== undefined || !(error instanceof PkiError && error.code === 'passphrase-needed')) throw error;
+    }
+  });
 }

@@ -10,6 +10,7 @@ import {
 } from '../../dir/upkeep-record.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { withDir } from '../../util/errors/hints.ts';
+import { firstMessage } from '../../util/errors/suppressed.ts';
 import { beginWork } from '../../util/errors/work.ts';
 import { backupTask } from './backups.ts';
 import { renewCertificates } from './certificates.ts';
@@ -61,7 +62,7 @@ export async function runUpkeep(
         workspace.report.say(`warning: ${text}`);
       },
       failed: (error) => {
-        errors.push(error instanceof Error ? error.message : String(error));
+        errors.push(firstMessage(error));
         listener.failed(name, error);
       },
     };

@@ -10,6 +10,7 @@ import { exchangeToken, maxExchangeBytes } from '../../access/records/exchange.t
 import { basePathOf } from '../../operations/portal/contact.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { withoutCaller } from '../../util/errors/hints.ts';
+import { firstError } from '../../util/errors/suppressed.ts';
 import { readAtMost } from '../../util/input.ts';
 import { refusalHeader } from '../errors.ts';
 import { contentSecurityPolicy, errorPage } from './pages.ts';
@@ -160,7 +161,7 @@ export class RequestHandler {
       const bytes = await readBody(portal, message);
       return await match.route({ portal, id: match.id, query, body: parseBody(message, bytes), bytes, from, message });
     } catch (error) {
-      return this.#failure(error, match.name, from, message);
+      return this.#failure(firstError(error), match.name, from, message);
     }
   }
 

@@ -5,6 +5,7 @@ import { pkiFolder, planFile } from '../../dir/layout.ts';
 import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
 import { type NextStep, withCaller } from '../../util/errors/hints.ts';
 import { addStoreHint } from '../../util/errors/store-hints.ts';
+import { firstError } from '../../util/errors/suppressed.ts';
 import { usageError } from '../../util/errors/usage.ts';
 import { version } from '../../version.ts';
 import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.ts';
@@ -182,7 +183,7 @@ function addCommand(
         finish(await runCommand(command, context, all, parser.processedArgs));
       } catch (error) {
         const { explainByState } = await import('../cli/commands/state-errors.ts');
-        throw addStoreHint(await explainByState(error, context, all));
+        throw addStoreHint(await explainByState(firstError(error), context, all));
       } finally {
         context.terminal.releaseMessages();
         context.terminal.showNextSteps();

@@ -2,6 +2,7 @@ import { debuglog } from 'node:util';
 import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
 import { formatPlanFinding, type PlanFinding } from '../../util/errors/finding.ts';
 import { storeErrorHint } from '../../util/errors/store-hints.ts';
+import { cleanupErrorsOf, firstError, firstMessage } from '../../util/errors/suppressed.ts';
 import { isRefusal } from '../../util/errors/work.ts';
 import type { Terminal } from './terminal.ts';
 
@@ -51,7 +52,15 @@ export const hintLine = (terminal: Terminal, hint: string): string => `${termina
 const maxFindings = 50;
 
 /** Prints an error with its hint, and returns the exit code for it. */
-export function reportError(terminal: Terminal, error: unknown): ExitCode {
+export function reportError(terminal: Terminal, thrown: unknown): ExitCode {
+  const error = firstError(thrown);
+  const code = printError(terminal, error);
+  for (const later of cleanupErrorsOf(error))
+    terminal.say(warningLine(terminal, `the clean-up failed too: ${firstMessage(later)}`));
+  return code;
+}
+
+function printError(terminal: Terminal, error: unknown): ExitCode {
   const label = terminal.paint('red', 'error:');
   if (!isExplained(error)) {
     terminal.say(`${label} ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);

@@ -2,6 +2,7 @@
 // one interrupts work, which the same command continues. Also records the steps that its job still needs.
 
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { firstError } from './suppressed.ts';
 
 interface Work {
   hasBegun: boolean;
@@ -66,7 +67,8 @@ export async function trackWork<Result>(mayChange: boolean, run: () => Promise<R
   const work: Work = { hasBegun: false, stepsLeft: [], outer: current.getStore() };
   try {
     return await current.run(work, run);
-  } catch (error) {
+  } catch (thrown) {
+    const error = firstError(thrown);
     if (!(error instanceof Error)) throw error;
     endings.set(error, work.hasBegun);
     if (mayChange && !work.hasBegun) remarkOnRefusal(error);

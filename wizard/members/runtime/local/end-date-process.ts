@@ -27,23 +27,19 @@ export async function startEndDateProcess(dir: string): Promise<void> {
   if (isCurrent && (await findEndDateProcess(dir)) !== undefined) return;
   await stopEndDateProcess(dir);
   await ensureFolder(join(dir, runFolder));
-  const log = await open(logPath(dir), 'a', privateMode);
-  try {
-    const owner = await foreignOwner(dir);
-    if (owner !== undefined) await chownTree(owner);
-    const args = [mainScriptPath, 'upkeep', '--dir', dir];
-    const environment = { ...process.env, [jobVariable]: accessJob };
-    const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
-    child.unref();
-    await replaceFile(
-      endDateProcessPath(dir),
-      JSON.stringify({ ...processIdentity(child.pid ?? 0), version: version() }),
-      privateMode,
-    );
-    if (owner !== undefined) await chownTree(owner);
-  } finally {
-    await log.close();
-  }
+  await using log = await open(logPath(dir), 'a', privateMode);
+  const owner = await foreignOwner(dir);
+  if (owner !== undefined) await chownTree(owner);
+  const args = [mainScriptPath, 'upkeep', '--dir', dir];
+  const environment = { ...process.env, [jobVariable]: accessJob };
+  const child = await spawnDetached({ file: process.execPath, args, environment }, dir, log.fd, owner);
+  child.unref();
+  await replaceFile(
+    endDateProcessPath(dir),
+    JSON.stringify({ ...processIdentity(child.pid ?? 0), version: version() }),
+    privateMode,
+  );
+  if (owner !== undefined) await chownTree(owner);
 }
 
 export async function stopEndDateProcess(dir: string): Promise<void> {

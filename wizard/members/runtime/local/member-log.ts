@@ -21,15 +21,11 @@ const tailLines = 5;
  * @param from - The offset at which this run's output begins; earlier runs wrote to the same file.
  */
 async function textSince(path: string, from: number, maxBytes: number): Promise<string> {
-  const file = await open(path);
-  try {
-    const { size } = await file.stat();
-    const start = Math.max(from, size - maxBytes);
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.max(0, size - start)), { position: start });
-    return buffer.toString('utf8', 0, bytesRead);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const { size } = await file.stat();
+  const start = Math.max(from, size - maxBytes);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(Math.max(0, size - start)), { position: start });
+  return buffer.toString('utf8', 0, bytesRead);
 }
 
 async function linesOf(path: string, from: number, maxBytes: number): Promise<readonly string[]> {

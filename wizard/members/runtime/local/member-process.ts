@@ -43,33 +43,29 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   await ensureFolder(join(dir, runFolder));
   const owner = await foreignOwner(dir);
   const path = logPath(dir, name);
-  const log = await open(path, 'a', privateMode).catch((cause: Error) => {
+  await using log = await open(path, 'a', privateMode).catch((cause: Error) => {
     throw new WizardError('files-refused', `the log of ${name} can't be written: ${cause.message}`, { path, cause });
   });
-  try {
-    const { size: logFrom } = await log.stat();
-    await recordLaunch(dir, name, command, logFrom);
-    // The member runs as the owner of DIR, whose files it reads and writes.
-    if (owner !== undefined) await chownTree(owner);
-    await recordStarting(dir, name);
-    const hidden = hiddenLaunch(name, command);
-    if (hidden !== undefined) await recordStopping(dir, name);
-    const child = await spawnDetached(hidden ?? command, dir, log.fd, owner).catch(async (error: unknown) => {
-      await removePidFiles(dir, name);
-      throw error;
-    });
-    const ended = whenEnded(child, dir, name, logFrom);
-    await recordPid(dir, name, child.pid ?? 0, logFrom).catch((error: unknown) => {
-      // Without a pid file, other machines and scripts could not find the process.
-      child.kill('SIGKILL');
-      throw error;
-    });
-    await recordStart(dir, name, child.pid ?? 0, command.environment);
-    child.unref();
-    return { name, ended };
-  } finally {
-    await log.close();
-  }
+  const { size: logFrom } = await log.stat();
+  await recordLaunch(dir, name, command, logFrom);
+  // The member runs as the owner of DIR, whose files it reads and writes.
+  if (owner !== undefined) await chownTree(owner);
+  await recordStarting(dir, name);
+  const hidden = hiddenLaunch(name, command);
+  if (hidden !== undefined) await recordStopping(dir, name);
+  const child = await spawnDetached(hidden ?? command, dir, log.fd, owner).catch(async (error: unknown) => {
+    await removePidFiles(dir, name);
+    throw error;
+  });
+  const ended = whenEnded(child, dir, name, logFrom);
+  await recordPid(dir, name, child.pid ?? 0, logFrom).catch((error: unknown) => {
+    // Without a pid file, other machines and scripts could not find the process.
+    child.kill('SIGKILL');
+    throw error;
+  });
+  await recordStart(dir, name, child.pid ?? 0, command.environment);
+  child.unref();
+  return { name, ended };
 }
 
 /** Suggests a remedy for a member that exited without printing a hint of its own. */

@@ -25,14 +25,12 @@ async function atOwnMember(
 ): Promise<void> {
   if (files === undefined) return;
   const tls = await readClientFiles(files);
-  const client = EtcdClient.connect({ endpoints: [endpoint], tls });
+  await using client = EtcdClient.connect({ endpoints: [endpoint], tls });
   try {
     const response = await requestStatus(client, endpoint, { signal });
     if (serves(response) && !response.status.learner) await task(client, response.status, files.key, tls);
   } catch (error) {
     if (!isUnavailable(error)) throw error;
-  } finally {
-    client.close();
   }
 }
 

@@ -1,10 +1,11 @@
-import { cp, mkdtemp, rm } from 'node:fs/promises';
+import { cp } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import type { SnapshotStatus } from '#cluster/snapshots';
 import { findProcessesByEnv } from '../../../dir/process-identity.ts';
 import { writeSnapshot } from '../../../members/client/snapshot-save.ts';
 import { enginesByName } from '../../../members/engine/engines.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
+import { withTemporaryFolder } from '../../../util/resources.ts';
 import type { HostInstallation } from './installation.ts';
 
 /**
@@ -24,15 +25,15 @@ export async function saveSnapshotFromDataDir(
   await requireStopped();
   if (!(await enginesByName[engine].hasData(dataFolder)))
     throw new WizardError('files-refused', `${dataFolder} has no data`);
-  const copy = await mkdtemp(join(dirname(target.path), '.quorate-'));
-  try {
-    await cp(dataFolder, copy, {
-      recursive: true,
-      filter: (path) => !/^(retired-.*|restored|lost\+found|wal)$/.test(basename(path)),
-    });
-    await requireStopped();
-    return await writeSnapshot(enginesByName[engine].snapshotOfData(copy, copy), dataFolder, target);
-  } finally {
-    await rm(copy, { recursive: true, force: true });
-  }
+  return withTemporaryFolder(
+    async (copy) => {
+      await cp(dataFolder, copy, {
+        recursive: true,
+        filter: (path) => !/^(retired-.*|restored|lost\+found|wal)$/.test(basename(path)),
+      });
+      await requireStopped();
+      return await writeSnapshot(enginesByName[engine].snapshotOfData(copy, copy), dataFolder, target);
+    },
+    join(dirname(target.path), '.quorate-'),
+  );
 }

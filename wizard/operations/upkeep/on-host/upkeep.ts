@@ -34,6 +34,7 @@ import {
   writeUpkeepReport,
 } from '../../../members/client/upkeep-reports.ts';
 import { exporterFolder, type HostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
+import { firstMessage } from '../../../util/errors/suppressed.ts';
 import { formatMegabytes } from '../../../util/format.ts';
 import { uploadDirCopy } from '../backups.ts';
 import { compactOldHistory } from '../compact.ts';
@@ -120,7 +121,7 @@ function beginRun(job: HostUpkeepJob): HostRun {
   const errors: string[] = [];
   const recordFailure = (error: unknown): undefined => {
     job.signal.throwIfAborted();
-    errors.push(error instanceof Error ? error.message : String(error));
+    errors.push(firstMessage(error));
     job.failed(error);
   };
   return { ...job, errors, attempt: (task) => task.catch(recordFailure) };
@@ -142,15 +143,11 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
 
   const tls = await readClientFiles(installation.client ?? {});
   const connect: Connect = (endpoints) => EtcdClient.connect({ endpoints, tls });
-  const client = connect([endpoint]);
-  try {
-    const voter = await observeVoter(run, client);
-    if (voter !== undefined) await runStoreTasks(run, site, voter, connect);
-    const backupAt = Math.max(lastBackupTime(voter?.reports ?? []) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
-    await attempt(writeMetrics(job, certificates, backupAt, errors.length));
-  } finally {
-    client.close();
-  }
+  await using client = connect([endpoint]);
+  const voter = await observeVoter(run, client);
+  if (voter !== undefined) await runStoreTasks(run, site, voter, connect);
+  const backupAt = Math.max(lastBackupTime(voter?.reports ?? []) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
+  await attempt(writeMetrics(job, certificates, backupAt, errors.length));
   return errors.length === 0;
 }
 

@@ -42,6 +42,7 @@ import type { Plan } from '../../../plan/plan.ts';
 import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command, withoutCaller } from '../../../util/errors/hints.ts';
 import { storeErrorHint } from '../../../util/errors/store-hints.ts';
+import { firstError } from '../../../util/errors/suppressed.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { leaveStep } from '../../../util/errors/work.ts';
 import { type Options, resolveOptionalPath } from '../catalogue/options.ts';
@@ -98,7 +99,7 @@ async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan):
     },
     failed: (task, error) => {
       isQuiet = false;
-      reportError(terminal, named(task, error));
+      reportError(terminal, named(task, firstError(error)));
     },
   };
   const results = await runUpkeep(openWorkspace(context, plan), listener, { isManual: terminal.isOnScreen });
