@@ -50,25 +50,21 @@ export async function readSnapshotAccess(
   prefix: string,
   { signal }: SnapshotReadOptions = {},
 ): Promise<SnapshotAccess> {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    const tables = new Map<string, Row[]>(authBuckets.map((name) => [name, [...snapshot.rows(name)]]));
-    const store = snapshot.decoded('a user or role', () => new AuthStore((name) => tableOf(tables.get(name) ?? [])));
-    const wanted = Buffer.from(prefix);
-    const keys = new Map<string, Pick<ImportedChange, 'value' | 'create' | 'version'>>();
-    let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
-    await snapshot.scanChanges(({ changeId, key, value, create, version, tombstone }) => {
-      latest = Math.max(latest, changeId.main);
-      if (!wanted.equals(key.subarray(0, wanted.length))) return;
-      const name = Buffer.from(key).toString();
-      if (tombstone) keys.delete(name);
-      else keys.set(name, { value: Buffer.from(value), create, version });
-    }, signal);
-    const access = { enabled: store.enabled, users: store.users(), roles: store.roles() };
-    return { ...access, authRevision: store.revision, revision: revision(latest), keys };
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  const tables = new Map<string, Row[]>(authBuckets.map((name) => [name, [...snapshot.rows(name)]]));
+  const store = snapshot.decoded('a user or role', () => new AuthStore((name) => tableOf(tables.get(name) ?? [])));
+  const wanted = Buffer.from(prefix);
+  const keys = new Map<string, Pick<ImportedChange, 'value' | 'create' | 'version'>>();
+  let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
+  await snapshot.scanChanges(({ changeId, key, value, create, version, tombstone }) => {
+    latest = Math.max(latest, changeId.main);
+    if (!wanted.equals(key.subarray(0, wanted.length))) return;
+    const name = Buffer.from(key).toString();
+    if (tombstone) keys.delete(name);
+    else keys.set(name, { value: Buffer.from(value), create, version });
+  }, signal);
+  const access = { enabled: store.enabled, users: store.users(), roles: store.roles() };
+  return { ...access, authRevision: store.revision, revision: revision(latest), keys };
 }
 
 /**
@@ -76,12 +72,8 @@ export async function readSnapshotAccess(
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
  */
 export function readSnapshotRoleNames(path: string): readonly string[] {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    return [...snapshot.rows('authRoles')].map(([name]) => Buffer.from(name).toString());
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  return [...snapshot.rows('authRoles')].map(([name]) => Buffer.from(name).toString());
 }
 
 export interface AccessReplacement extends StoredAccess {

@@ -27,25 +27,21 @@ export async function listSnapshotKeys(
   prefix: Uint8Array,
   signal: AbortSignal,
 ): Promise<Map<string, SnapshotKey>> {
-  const snapshot = SnapshotReader.open(path);
+  using snapshot = SnapshotReader.open(path);
   const keys = new Map<string, SnapshotKey>();
   let position = 0;
-  try {
-    await snapshot.scanChanges(({ key, tombstone, lease }) => {
-      position += 1;
-      if (key.length === 0 || Buffer.compare(prefix, key.subarray(0, prefix.length)) !== 0) return;
-      const name = Buffer.from(key).toString('latin1');
-      if (tombstone) keys.delete(name);
-      else keys.set(name, { position, hasLease: lease !== 0n });
-      if (keys.size <= maxKeys) return;
-      throw new ClusterError('snapshot-refused', `${path} has more than ${maxKeys} keys with this prefix`, {
-        hint: 'restore them in parts, with longer prefixes',
-      });
-    }, signal);
-    return keys;
-  } finally {
-    snapshot.close();
-  }
+  await snapshot.scanChanges(({ key, tombstone, lease }) => {
+    position += 1;
+    if (key.length === 0 || Buffer.compare(prefix, key.subarray(0, prefix.length)) !== 0) return;
+    const name = Buffer.from(key).toString('latin1');
+    if (tombstone) keys.delete(name);
+    else keys.set(name, { position, hasLease: lease !== 0n });
+    if (keys.size <= maxKeys) return;
+    throw new ClusterError('snapshot-refused', `${path} has more than ${maxKeys} keys with this prefix`, {
+      hint: 'restore them in parts, with longer prefixes',
+    });
+  }, signal);
+  return keys;
 }
 
 /**
@@ -58,16 +54,12 @@ export async function* readSnapshotEntries(
   signal: AbortSignal,
 ): AsyncGenerator<readonly SnapshotEntry[]> {
   const wanted = new Set(keys.map(({ position }) => position));
-  const snapshot = SnapshotReader.open(path);
+  using snapshot = SnapshotReader.open(path);
   let first = 1;
-  try {
-    for (const changes of snapshot.changes()) {
-      yield changes.filter((_, offset) => wanted.has(first + offset));
-      first += changes.length;
-      await yieldToEventLoop(signal);
-    }
-  } finally {
-    snapshot.close();
+  for (const changes of snapshot.changes()) {
+    yield changes.filter((_, offset) => wanted.has(first + offset));
+    first += changes.length;
+    await yieldToEventLoop(signal);
   }
 }
 
@@ -76,16 +68,12 @@ export async function* readSnapshotEntries(
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function hasHadKeys(path: string, ignored: readonly string[], signal: AbortSignal): Promise<boolean> {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    if ((snapshot.compaction.compacted ?? 0) > 0) return true;
-    const prefixes = ignored.map((prefix) => Buffer.from(prefix));
-    let found = false;
-    await snapshot.scanChanges(({ key }) => {
-      found ||= !prefixes.some((prefix) => prefix.equals(key.subarray(0, prefix.length)));
-    }, signal);
-    return found;
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  if ((snapshot.compaction.compacted ?? 0) > 0) return true;
+  const prefixes = ignored.map((prefix) => Buffer.from(prefix));
+  let found = false;
+  await snapshot.scanChanges(({ key }) => {
+    found ||= !prefixes.some((prefix) => prefix.equals(key.subarray(0, prefix.length)));
+  }, signal);
+  return found;
 }

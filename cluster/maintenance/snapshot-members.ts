@@ -15,20 +15,11 @@ export interface SnapshotMember {
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
  */
 export function readSnapshotMembers(path: string): readonly SnapshotMember[] {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    return [...snapshot.file.rows('members')].map(([key, value]) => {
-      const {
-        name = '',
-        peerURLs = [],
-        clientURLs = [],
-        isLearner = false,
-      } = JSON.parse(Buffer.from(value).toString());
-      return { id: Buffer.from(key).toString(), name, peerUrls: peerURLs, clientUrls: clientURLs, learner: isLearner };
-    });
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  return [...snapshot.file.rows('members')].map(([key, value]) => {
+    const { name = '', peerURLs = [], clientURLs = [], isLearner = false } = JSON.parse(Buffer.from(value).toString());
+    return { id: Buffer.from(key).toString(), name, peerUrls: peerURLs, clientUrls: clientURLs, learner: isLearner };
+  });
 }
 
 /** The cluster that a restored one continues. */
@@ -45,12 +36,8 @@ export interface Predecessor {
 export function readPredecessor(path: string, hexClusterId: string | undefined): Predecessor | undefined {
   const id = parseHexId(hexClusterId);
   if (id === undefined) return undefined;
-  const snapshot = SnapshotReader.open(path);
-  try {
-    const rows = [...snapshot.rows('members'), ...snapshot.rows('members_removed')];
-    const ids = new Set(rows.flatMap(([key]) => parseHexId(Buffer.from(key).toString()) ?? []));
-    return { clusterId: clusterId(id), memberIds: [...ids].map(memberId) };
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  const rows = [...snapshot.rows('members'), ...snapshot.rows('members_removed')];
+  const ids = new Set(rows.flatMap(([key]) => parseHexId(Buffer.from(key).toString()) ?? []));
+  return { clusterId: clusterId(id), memberIds: [...ids].map(memberId) };
 }

@@ -19,23 +19,19 @@ export async function readSnapshotRange(
   prefix: string,
   options: SnapshotReadOptions = {},
 ): Promise<SnapshotRange> {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    const { missing } = await snapshot.digest(options);
-    const wanted = Buffer.from(prefix);
-    const values = new Map<string, string>();
-    // The revision is at least the compacted revision, because a compaction can remove the last change if it is a
-    // deletion.
-    let revision = Math.max(1, snapshot.compaction.compacted ?? 0);
-    await snapshot.scanChanges(({ changeId, key, value, tombstone }) => {
-      revision = Math.max(revision, changeId.main);
-      if (!wanted.equals(key.subarray(0, wanted.length))) return;
-      const name = Buffer.from(key).toString();
-      if (tombstone) values.delete(name);
-      else if (values.has(name) || values.size < maxKeys) values.set(name, Buffer.from(value).toString());
-    }, options.signal);
-    return { revision, values, hasDigest: !missing };
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  const { missing } = await snapshot.digest(options);
+  const wanted = Buffer.from(prefix);
+  const values = new Map<string, string>();
+  // The revision is at least the compacted revision, because a compaction can remove the last change if it is a
+  // deletion.
+  let revision = Math.max(1, snapshot.compaction.compacted ?? 0);
+  await snapshot.scanChanges(({ changeId, key, value, tombstone }) => {
+    revision = Math.max(revision, changeId.main);
+    if (!wanted.equals(key.subarray(0, wanted.length))) return;
+    const name = Buffer.from(key).toString();
+    if (tombstone) values.delete(name);
+    else if (values.has(name) || values.size < maxKeys) values.set(name, Buffer.from(value).toString());
+  }, options.signal);
+  return { revision, values, hasDigest: !missing };
 }

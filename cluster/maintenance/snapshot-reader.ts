@@ -80,6 +80,10 @@ export class SnapshotReader {
     this.file.close();
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   /**
    * Computes the SHA-256 of the database and compares it with the digest at the end of the file. `missing` is true if
    * the file has no digest, as is the case for a file from a data folder.
@@ -235,25 +239,21 @@ export interface SnapshotStatus {
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`, `cancelled`
  */
 export async function snapshotStatus(path: string, reading: SnapshotReadOptions = {}): Promise<SnapshotStatus> {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    const { missing } = await snapshot.digest(reading);
-    const { file, version } = snapshot;
-    const { revision, keys } = await countKeys(snapshot, reading);
-    let hash = 0;
-    let rows = 0;
-    const add = ([key, value]: Row): void => {
-      hash = crc32c(value, crc32c(key, hash));
-      rows += 1;
-    };
-    for (const bucket of file.buckets) {
-      hash = crc32c(bucket, hash);
-      await snapshot.scan(bucket, add, reading.signal);
-    }
-    return { hash, revision, keys, rows, size: file.bytes, version, hasDigest: !missing };
-  } finally {
-    snapshot.close();
+  using snapshot = SnapshotReader.open(path);
+  const { missing } = await snapshot.digest(reading);
+  const { file, version } = snapshot;
+  const { revision, keys } = await countKeys(snapshot, reading);
+  let hash = 0;
+  let rows = 0;
+  const add = ([key, value]: Row): void => {
+    hash = crc32c(value, crc32c(key, hash));
+    rows += 1;
+  };
+  for (const bucket of file.buckets) {
+    hash = crc32c(bucket, hash);
+    await snapshot.scan(bucket, add, reading.signal);
   }
+  return { hash, revision, keys, rows, size: file.bytes, version, hasDigest: !missing };
 }
 
 async function countKeys(snapshot: SnapshotReader, { signal }: SnapshotReadOptions) {

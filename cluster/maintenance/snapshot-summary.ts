@@ -18,18 +18,14 @@ export async function summarizeSnapshot(
   prefix: string,
   { signal }: SnapshotReadOptions = {},
 ): Promise<SnapshotSummary> {
-  const snapshot = SnapshotReader.open(path);
-  try {
-    const { missing } = await snapshot.digest(signal === undefined ? {} : { signal });
-    const wanted = Buffer.from(prefix);
-    let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
-    let hasPrefix = false;
-    await snapshot.scanChanges(({ changeId, key }) => {
-      latest = Math.max(latest, changeId.main);
-      hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
-    }, signal);
-    return { revision: revision(latest), hasPrefix, hasDigest: !missing };
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(path);
+  const { missing } = await snapshot.digest(signal === undefined ? {} : { signal });
+  const wanted = Buffer.from(prefix);
+  let latest = Math.max(1, snapshot.compaction.compacted ?? 0);
+  let hasPrefix = false;
+  await snapshot.scanChanges(({ changeId, key }) => {
+    latest = Math.max(latest, changeId.main);
+    hasPrefix ||= wanted.equals(key.subarray(0, wanted.length));
+  }, signal);
+  return { revision: revision(latest), hasPrefix, hasDigest: !missing };
 }

@@ -7,12 +7,8 @@ import { SnapshotReader } from '../../maintenance/index.ts';
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
  */
 export function readEtcdClusterVersion(dataDir: string): string | undefined {
-  const database = SnapshotReader.open(join(dataDir, 'member', 'snap', 'db'));
-  try {
-    for (const [key, value] of database.file.rows('cluster'))
-      if (Buffer.from(key).toString() === 'clusterVersion') return Buffer.from(value).toString();
-    return undefined;
-  } finally {
-    database.close();
-  }
+  using database = SnapshotReader.open(join(dataDir, 'member', 'snap', 'db'));
+  for (const [key, value] of database.file.rows('cluster'))
+    if (Buffer.from(key).toString() === 'clusterVersion') return Buffer.from(value).toString();
+  return undefined;
 }

@@ -95,10 +95,6 @@ async function writeRaftFiles({ name, dataDir, walDir }: RestoreTarget, state: E
  * @throws {@link ClusterError} `snapshot-refused`, `snapshot-damaged`
  */
 export function readEtcdStorageVersion(dataDir: string): string {
-  const database = SnapshotReader.open(databasePath(dataDir));
-  try {
-    return database.version;
-  } finally {
-    database.close();
-  }
+  using database = SnapshotReader.open(databasePath(dataDir));
+  return database.version;
 }

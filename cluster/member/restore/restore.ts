@@ -59,29 +59,25 @@ export async function restoreSnapshot(
   reading: SnapshotReadOptions = {},
 ): Promise<SnapshotRestoreResult> {
   await checkTargetsEmpty(order.targets);
-  const snapshot = SnapshotReader.open(order.file, order.amendment);
-  try {
-    const { sha256, missing } = await snapshot.digest(reading);
-    if (missing && !order.skipHashCheck) throw missingDigestError(snapshot.path);
-    const mark = computeRestoreId(sha256, order.bump);
-    const members = initialMembers(order.members, effectiveClusterToken(order.token, mark));
-    const { predecessor, supersedesAt, token, bump } = order;
-    const clusterId = predecessor?.clusterId ?? initialClusterId(members.map(({ id }) => id));
-    const removed = predecessor?.memberIds ?? [];
-    // Clients compare terms only within one cluster ID.
-    const firstTerm = term(predecessor && supersedesAt ? positionAt(supersedesAt).term : 1);
-    const state = await populateDataDirs(order.targets, async (folders) => {
-      const dirs = folders.map(({ dataDir: root, walDir }) => dataDir(root, walDir));
-      for (const dir of dirs) await createDataDir(dir);
-      const filled = await fill(dirs, (path) => restoreState(snapshot, { path, members, removed, bump }, reading));
-      for (const { name, dataDir: root, walDir } of folders)
-        await finish(dataDir(root, walDir), { name, token, mark, members, clusterId, firstTerm });
-      return filled;
-    });
-    return { ...state, clusterId, members };
-  } finally {
-    snapshot.close();
-  }
+  using snapshot = SnapshotReader.open(order.file, order.amendment);
+  const { sha256, missing } = await snapshot.digest(reading);
+  if (missing && !order.skipHashCheck) throw missingDigestError(snapshot.path);
+  const mark = computeRestoreId(sha256, order.bump);
+  const members = initialMembers(order.members, effectiveClusterToken(order.token, mark));
+  const { predecessor, supersedesAt, token, bump } = order;
+  const clusterId = predecessor?.clusterId ?? initialClusterId(members.map(({ id }) => id));
+  const removed = predecessor?.memberIds ?? [];
+  // Clients compare terms only within one cluster ID.
+  const firstTerm = term(predecessor && supersedesAt ? positionAt(supersedesAt).term : 1);
+  const state = await populateDataDirs(order.targets, async (folders) => {
+    const dirs = folders.map(({ dataDir: root, walDir }) => dataDir(root, walDir));
+    for (const dir of dirs) await createDataDir(dir);
+    const filled = await fill(dirs, (path) => restoreState(snapshot, { path, members, removed, bump }, reading));
+    for (const { name, dataDir: root, walDir } of folders)
+      await finish(dataDir(root, walDir), { name, token, mark, members, clusterId, firstTerm });
+    return filled;
+  });
+  return { ...state, clusterId, members };
 }
 
 /** Creates the state once and copies it to all members, because it is the same. */

@@ -1,7 +1,6 @@
 // Detects and explains hosts that belong to another cluster or member, or were deployed from a newer copy of DIR.
 
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type CrlSummary,
@@ -15,6 +14,7 @@ import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { escapeInvisible } from '../../../util/format.ts';
+import { withTemporaryFolder } from '../../../util/resources.ts';
 import { newFingerprintHint, pullHint } from '../hints.ts';
 import { findViolations } from './conditions.ts';
 import type { Installation } from './installation.ts';
@@ -52,13 +52,10 @@ interface ConflictOptions {
  */
 export async function readInstalledCrl({ crl }: Installation): Promise<CrlSummary | undefined> {
   if (crl === undefined) return undefined;
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  try {
+  return withTemporaryFolder(async (folder) => {
     await writeFile(join(folder, crlFileName), crl);
     return await readCrlSummary(join(folder, crlFileName)).catch(() => undefined);
-  } finally {
-    await rm(folder, { recursive: true });
-  }
+  });
 }
 
 /** Rebuilds the report that the host script's `identify` prints, and adds facts about the host's revocation list. */
