@@ -6,9 +6,9 @@ import { request } from 'node:https';
 import { createInterface } from 'node:readline';
 import { json, text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import pRetry from 'p-retry';
 import { type ApiServer, startApiServer } from '../test/interop/api-server.ts';
 import { mapConcurrent } from '../wizard/util/concurrent.ts';
+import { retry } from '../wizard/util/poll.ts';
 import type { Cluster } from './clusters.ts';
 import { withDelayedSyncs } from './disks.ts';
 import { median, percentile } from './figures.ts';
@@ -56,7 +56,7 @@ interface Page {
  * @returns the list's resource version
  */
 async function listAll(server: ApiServer, expected: number): Promise<string> {
-  for (let [next, count] = ['', 0]; ; ) {
+  for (let [next, count] = ['', 0]; ;) {
     const response = await send(server, `${maps}?limit=500&continue=${next}`, { as: 'PartialObjectMetadataList' });
     const { items, metadata } = (await json(response)) as Page;
     [next, count] = [metadata.continue ?? '', count + items.length];
@@ -121,7 +121,7 @@ async function measureCluster(cluster: Cluster, megabytes: number, minutes: numb
   const server = await startApiServer(cluster.dir, cluster.access, ['--feature-gates=ListFromCacheSnapshot=false']);
   try {
     for (const path of ['/readyz', '/api/v1/namespaces/default'])
-      await pRetry(async () => text(await send(server, path)), { retries: 120, factor: 1 });
+      await retry({ maxAttempts: 121, intervalMs: 1_000 }, async () => text(await send(server, path)));
     const names = Array.from({ length: (megabytes * 1e6) / objectBytes }, (_, n) => `m${n}`);
     const data = { value: 'v'.repeat(objectBytes) };
     await mapConcurrent(names, (name) => write(server, 'POST', maps, { metadata: { name }, data }), 16);

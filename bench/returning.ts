@@ -1,7 +1,7 @@
 // A follower returns after it has missed many writes, while clients write to the two other members.
 import { readFileSync } from 'node:fs';
 import type { ClientHttp2Session } from 'node:http2';
-import pRetry from 'p-retry';
+import { retry } from '../wizard/util/poll.ts';
 import { ask, call, connectAll } from './client.ts';
 import { type Cluster, quorate } from './clusters.ts';
 import { type Connected, probe, putOf, withMembers } from './probes.ts';
@@ -42,7 +42,7 @@ async function startAgain({ dir, access }: Cluster, { endpoint }: Connected, cor
       await ask(session, range({ key: Buffer.from('missed/1') })).finally(() => session.destroy());
   };
   // `up` waits only 20 s for a minority.
-  await pRetry(read, { retries: 1500, minTimeout: 200, factor: 1, maxRetryTime: 300_000 });
+  await retry({ intervalMs: 200, timeoutMs: 300_000 }, read);
 }
 
 const missAndReturn = (cluster: Cluster, megabytes: number, cores: Cores): Promise<Round> =>

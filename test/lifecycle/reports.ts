@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import pRetry from 'p-retry';
 import type { StatusReport } from '../../wizard/operations/health/report.ts';
+import { retry } from '../../wizard/util/poll.ts';
 import { findDoctorErrors } from '../support/final-checks/doctor.ts';
 import { etcdctl } from './etcdctl.ts';
 import { rolesOf } from './model.ts';
@@ -105,6 +105,6 @@ export const checkReports = (world: World): Promise<void> =>
     checkStore(world),
     checkUserList(world),
     checkDoctor(world),
-    pRetry(() => checkStatus(world), { retries: 2 }),
-    pRetry(() => checkKitStatus(world), { retries: 2 }),
+    retry({ maxAttempts: 3, intervalMs: 1_500 }, () => checkStatus(world)),
+    retry({ maxAttempts: 3, intervalMs: 1_500 }, () => checkKitStatus(world)),
   ]);

@@ -8,8 +8,8 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { ExecutionContext } from 'ava';
-import pRetry from 'p-retry';
 import { quoteShellIfNeeded } from '#templates';
+import { retry } from '../../wizard/util/poll.ts';
 import { checkSecretsAtEnd } from '../support/final-checks/index.ts';
 import { findExposedSecretsOnHost } from '../support/final-checks/secrets.ts';
 import { execute } from '../support/programs.ts';
@@ -107,7 +107,7 @@ export interface KubernetesNode {
 }
 
 export const eventually = <Result>(attempt: () => Promise<Result>, seconds = 180): Promise<Result> =>
-  pRetry(attempt, { retries: Number.POSITIVE_INFINITY, factor: 1, maxRetryTime: seconds * 1000 });
+  retry({ intervalMs: 1_000, timeoutMs: seconds * 1000 }, attempt);
 
 export async function startNode(t: ExecutionContext, network: Network): Promise<KubernetesNode> {
   const version = execFileSync('kubeadm', ['version', '-o', 'short'], { encoding: 'utf8' }).trim();

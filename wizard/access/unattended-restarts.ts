@@ -1,12 +1,12 @@
 // Makes the restarts that the store records as owed, without an administrator. The hosts' job and the process beside
 // local members share these rules.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError } from '#cluster';
 import type { OwedRestart } from '../dir/owed-restarts.ts';
 import { commandHolder, readRestartLock, replaceRestartLock } from '../members/client/restart-lock.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { formatNames } from '../util/format.ts';
+import { again, poll } from '../util/poll.ts';
 import { describeEndedGrant, endPassedGrants, readEndDates } from './end-dates.ts';
 import {
   type ListedObservation,
@@ -121,18 +121,17 @@ async function restartAndWait(
   owed: readonly OwedRestart[],
 ): Promise<void> {
   await restarter.restart(member);
-  const deadline = performance.now() + startTimeoutMs;
   const restarted = { member, ids: owed.map(({ id }) => id) };
-  for (;;) {
+  await poll({ intervalMs: pollMs, timeoutMs: startTimeoutMs, signal: site.signal }, async (isLate) => {
     const settled = await settleStoredRestarts(site, restarted).catch((error: unknown) =>
       error instanceof ClusterError && !site.signal.aborted ? undefined : Promise.reject(error),
     );
     const down = settled?.members.flatMap((each) => (each.isHealthy ? [] : each.member)) ?? [member];
-    if (down.length === 0) break;
-    if (performance.now() > deadline)
+    if (down.length === 0) return undefined;
+    if (isLate())
       throw new WizardError('unhealthy', `not healthy after the restart of ${member}: ${formatNames(down)}`);
-    await delay(pollMs, undefined, { signal: site.signal });
-  }
+    return again;
+  });
   const users = owed.flatMap((entry) => entry.users).map((user) => ({ user }));
   restarter.did(`restarted ${member}, which closed the watches of ${formatHolders(users)}`);
 }

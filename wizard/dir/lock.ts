@@ -1,12 +1,12 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { ensureFolder, PkiError, privateMode, readTextIfPresent, writeNewFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../util/errors/errors.ts';
 import { parseJson } from '../util/input.ts';
+import { again, poll } from '../util/poll.ts';
 import { withResource } from '../util/resources.ts';
 import { runFolder } from './layout.ts';
 import { chownTree, foreignOwner, rethrowWithOwnerHint, withDirOwnership } from './ownership.ts';
@@ -92,13 +92,14 @@ function busy(dir: string, path: string, holder: Holder | undefined): WizardErro
 
 /**
  * Waits until the lock file is gone or has another content.
- * @throws {@link WizardError} `busy` after `deadline`
+ * @throws {@link WizardError} `busy` after `timeoutMs`
  */
-async function untilReleased(dir: string, path: string, content: string, deadline: number, signal?: AbortSignal) {
-  while ((await readTextIfPresent(path)) === content) {
-    if (performance.now() > deadline) throw busy(dir, path, parseJson(shape, content));
-    await delay(pollMs, undefined, { signal });
-  }
+async function untilReleased(dir: string, path: string, content: string, timeoutMs: number, signal?: AbortSignal) {
+  await poll({ intervalMs: pollMs, timeoutMs, signal }, async (isLate) => {
+    if ((await readTextIfPresent(path)) !== content) return undefined;
+    if (isLate()) throw busy(dir, path, parseJson(shape, content));
+    return again;
+  });
 }
 
 /**
@@ -145,7 +146,7 @@ async function lockFile(dir: string, name: string, options: LockOptions): Promis
     if (holder === undefined || mayBeAlive(holder)) {
       onWait?.(busy(dir, path, holder).message);
       const patienceMs = holder?.command === unattendedRestart && timeoutMs > 0 ? restartWaitMs : timeoutMs;
-      await untilReleased(dir, path, found, Math.min(performance.now() + patienceMs, lastDeadline), signal);
+      await untilReleased(dir, path, found, Math.min(patienceMs, lastDeadline - performance.now()), signal);
     } else {
       interrupted = holder;
       await clear(path, found);

@@ -1,7 +1,7 @@
 // What really runs, according to etcdctl, systemd and /proc.
 
-import pRetry from 'p-retry';
 import { defaultNodeMajor } from '../../../wizard/members/packaging/node-versions.ts';
+import { retry } from '../../../wizard/util/poll.ts';
 import { kitIn, runEtcdctl } from '../../support/etcdctl.ts';
 import { execute } from '../../support/programs.ts';
 import { Violation } from '../violation.ts';
@@ -17,7 +17,7 @@ async function until(what: string, holds: () => Promise<boolean>): Promise<void>
   const attempt = async (): Promise<void> => {
     if (!(await holds())) throw new Violation('restart', `not within 90 s: ${what}`);
   };
-  await pRetry(attempt, { retries: Number.POSITIVE_INFINITY, factor: 1, minTimeout: 300, maxRetryTime: 90_000 });
+  await retry({ intervalMs: 300, timeoutMs: 90_000 }, attempt);
 }
 
 /** Each member whose host is on takes a write. */

@@ -5,7 +5,6 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
-import pRetry from 'p-retry';
 import { applyArtifacts } from '../../../wizard/artifacts/apply.ts';
 import { issueAdHocCertificate } from '../../../wizard/certificates/issue-one.ts';
 import { readManagedCertificates } from '../../../wizard/certificates/managed.ts';
@@ -15,6 +14,7 @@ import { parseIssueArguments } from '../../../wizard/certificates/single-request
 import { withDirAuthority } from '../../../wizard/dir/authority.ts';
 import type { StatusReport } from '../../../wizard/operations/health/report.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
+import { retry } from '../../../wizard/util/poll.ts';
 import { daysAgo } from '../../support/dates.ts';
 import { temporaryFolder } from '../../support/folders.ts';
 import { type Ended, runHere } from '../../support/quorate.ts';
@@ -116,13 +116,10 @@ const untilCurrent = (
   name: string,
   isDone = (entry?: Entry) => (entry?.standing ?? 'current') === 'current',
 ) =>
-  pRetry(
-    async () => {
-      const entry = await findEntry(site, name);
-      if (!isDone(entry)) throw new Error(`not as expected: ${JSON.stringify(entry)}`);
-    },
-    { retries: site.deliver === undefined ? 20 : 150, factor: 1 },
-  );
+  retry({ maxAttempts: site.deliver === undefined ? 21 : 151, intervalMs: 1_000 }, async () => {
+    const entry = await findEntry(site, name);
+    if (!isDone(entry)) throw new Error(`not as expected: ${JSON.stringify(entry)}`);
+  });
 
 /** The file in DIR was renewed, but has not reached the server. */
 export const servedCase = (file: string, name = file): ExpiryCase => ({

@@ -2,7 +2,6 @@
 
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { parseServedChain } from '#pki';
 import { portalFiles, portalFolder } from '../../dir/layout.ts';
 import { type ConnectionAttempt, type Endpoint, tlsHandshake } from '../../members/client/handshake.ts';
@@ -10,6 +9,7 @@ import type { Workspace } from '../../members/workspace.ts';
 import { hasPeerNetwork, type Member, peerEndpoint } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { command } from '../../util/errors/hints.ts';
+import { again, poll } from '../../util/poll.ts';
 import { dueTime, type InventoryEntry, type Observation } from '../due.ts';
 import { endpointText } from '../verify/live.ts';
 import { unobserved } from './unobserved.ts';
@@ -66,20 +66,21 @@ async function compareWithFile(
   { dir, signal, now }: Workspace,
 ): Promise<Observation[]> {
   if (file?.certificate === undefined) return [];
+  const { serial } = file.certificate;
   const changedAt = (await stat(join(dir, file.where)).catch(() => undefined))?.mtimeMs ?? 0;
-  const deadline = isManaged ? Math.min(changedAt, Date.now()) + reloadMs : 0;
-  for (;;) {
+  const timeoutMs = isManaged ? reloadMs - Math.max(0, Date.now() - changedAt) : 0;
+  return poll({ intervalMs: reloadPollMs, timeoutMs, signal }, async (isLate) => {
     const served = await fetchServed({ endpoint, signal, timeoutMs: comparisonTimeoutMs });
     const { certificate } = served;
-    if (certificate?.serial === file.certificate.serial) return [];
-    if (certificate === undefined || now() < dueTime('served', certificate) || Date.now() >= deadline) {
+    if (certificate?.serial === serial) return [];
+    if (certificate === undefined || now() < dueTime('served', certificate) || isLate()) {
       const renewedBy = isManaged ? 'upkeep' : 'administrator';
       const name = servedName(server.name);
       const title = `the certificate that ${server.name} presents at ${served.where}`;
       return [{ ...server, ...served, kind: 'served', name, title, renewedBy, advisory: certificate === undefined }];
     }
-    await delay(reloadPollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 /** Compares members that should use files of DIR with those files. */

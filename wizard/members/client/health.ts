@@ -1,12 +1,12 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterError, EtcdClient } from '#cluster';
 import { runFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import type { Member } from '../../plan/plan.ts';
 import { clientUrl } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { again, poll } from '../../util/poll.ts';
 import { hasResponded, requestStatus, serves } from './survey.ts';
 import { currentTransport, tryConnect } from './transport.ts';
 
@@ -60,16 +60,16 @@ export async function pollHealth(
   members: readonly Member[],
   { timeoutMs, signal }: Pick<Session, 'signal'> & { readonly timeoutMs: number },
 ): Promise<ReadonlyMap<string, string>> {
-  const deadline = performance.now() + timeoutMs;
-  for (let waiting = members; ; ) {
+  let waiting = members;
+  return poll({ intervalMs: healthPollIntervalMs, timeoutMs, signal }, async (isLate) => {
     signal.throwIfAborted();
     const reasons = new Map<string, string>();
     const results = await Promise.all(waiting.map((member) => checkHealth(client, member, signal)));
     for (const [at, { name }] of waiting.entries()) if (results[at] !== undefined) reasons.set(name, results[at]);
-    if (reasons.size === 0 || performance.now() > deadline) return reasons;
+    if (reasons.size === 0 || isLate()) return reasons;
     waiting = waiting.filter(({ name }) => reasons.has(name));
-    await delay(healthPollIntervalMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 export function notHealthyError(reasons: ReadonlyMap<string, string>, dir: string, timeoutMs: number): WizardError {

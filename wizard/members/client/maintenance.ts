@@ -1,9 +1,9 @@
 // Frees space in a running cluster.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient, revision } from '#cluster';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
+import { again, poll } from '../../util/poll.ts';
 import { type EndpointStatus, isLeader, respondingMembers, serves } from './survey.ts';
 
 /** A member copies its whole store: etcd needs about 10 s per GB on a slow disk. */
@@ -30,17 +30,16 @@ export async function compactTo(client: EtcdClient, at: number, signal: AbortSig
 }
 
 async function waitForAll(client: EtcdClient, signal: AbortSignal): Promise<void> {
-  const deadline = performance.now() + healthyWithinMs;
-  for (;;) {
+  await poll({ intervalMs: pollMs, timeoutMs: healthyWithinMs, signal }, async (isLate) => {
     const serving = (await respondingMembers(client, signal)).filter(serves);
     const missing = client.endpoints.filter((each) => !serving.some(({ endpoint }) => endpoint === each));
-    if (missing.length === 0) return;
-    if (performance.now() > deadline) {
+    if (missing.length === 0) return undefined;
+    if (isLate()) {
       const what = `a member does not serve while it is defragmented, so all have to be healthy; these are not: ${missing.join(', ')}`;
       throw new WizardError('unhealthy', what, { hint: `${command('status')} shows why` });
     }
-    await delay(pollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 /**

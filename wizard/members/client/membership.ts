@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type ClusterErrorCode, type EtcdClient, formatHexId, type MemberInfo } from '#cluster';
 import type { Member } from '../../plan/plan.ts';
 import { peerUrl, quorumSize } from '../../plan/plan.ts';
@@ -6,6 +5,7 @@ import { successfulResults } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { beginWork } from '../../util/errors/work.ts';
 import { pluralize } from '../../util/format.ts';
+import { again, poll } from '../../util/poll.ts';
 import { hasPeerUrlOf, listEntryOf, occupantOf } from './member-match.ts';
 import { isLeader, respondingMembers } from './survey.ts';
 
@@ -83,23 +83,21 @@ export async function retryUntil(
   change: () => Promise<unknown>,
   { signal, progress }: RetryOptions,
 ): Promise<void> {
-  const deadline = Date.now() + timeoutMs;
   let wasReached = false;
-  for (;;) {
+  await poll({ intervalMs: pauseMs, timeoutMs, signal }, async (isLate) => {
     try {
-      if (await isDone()) return;
+      if (await isDone()) return undefined;
       wasReached = true;
-      await change();
-      return;
+      return await change();
     } catch (error) {
       const isTemporary = error instanceof ClusterError && temporary.has(error.code) && !signal.aborted;
       // A cluster that never answered is stopped.
       const isStopped = !wasReached && error instanceof ClusterError && error.code === 'connection-failed';
-      if (!isTemporary || isStopped || Date.now() > deadline) throw error;
+      if (!isTemporary || isStopped || isLate()) throw error;
       progress(`waiting: ${error.message}`);
-      await delay(pauseMs, undefined, { signal });
+      return again;
     }
-  }
+  });
 }
 
 /**
@@ -162,15 +160,15 @@ export async function promoteLearner(
   member: Member,
   { signal, progress }: RetryOptions,
 ): Promise<void> {
-  const deadline = performance.now() + promotionTimeoutMs;
-  while (!(await tryPromote(client, member, signal))) {
-    if (performance.now() > deadline) {
+  await poll({ intervalMs: promotionPollMs, timeoutMs: promotionTimeoutMs, signal }, async (isLate) => {
+    if (await tryPromote(client, member, signal)) return undefined;
+    if (isLate()) {
       const what = `${member.name} is not up to date after ${promotionTimeoutMs / 1000} s`;
       throw new WizardError('unhealthy', what, { hint: 'check its log, then run the same command again' });
     }
     progress(`${member.name} is copying the data`);
-    await delay(promotionPollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 /**

@@ -2,8 +2,8 @@
 // is the name of the member whose job holds it, or `commandHolder`. These keys have no leading slash, so that a user with
 // access to `/` can't change them.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, deleteOperation, type EtcdClient, keysWithPrefix, putOperation } from '#cluster';
+import { again, poll } from '../../util/poll.ts';
 
 export const owedRestartsPrefix = 'quorate/owed-restarts/';
 const lockKey = Buffer.from('quorate/restart-lock');
@@ -54,19 +54,14 @@ function unlessStoreFails(error: unknown): undefined {
  * the store is not written otherwise.
  */
 export function lockForCommand(client: EtcdClient, signal: AbortSignal): Promise<RestartLock | undefined> {
-  const take = async (): Promise<RestartLock | undefined> => {
-    const deadline = performance.now() + jobTimeoutMs;
-    for (;;) {
-      const lock = await readRestartLock(client, signal);
-      const owed = await client.range({ ...keysWithPrefix(owedRestartsPrefix), limit: 1 }, { signal, timeoutMs });
-      if (lock === undefined && owed.kvs.length === 0) return undefined;
-      const isFree = lock === undefined || lock.holder === commandHolder || performance.now() > deadline;
-      const taken = isFree ? await replaceRestartLock(client, lock, commandHolder, signal) : undefined;
-      if (taken !== undefined) return taken;
-      await delay(pollMs, undefined, { signal });
-    }
-  };
-  return take().catch(unlessStoreFails);
+  return poll({ intervalMs: pollMs, timeoutMs: jobTimeoutMs, signal }, async (isLate) => {
+    const lock = await readRestartLock(client, signal);
+    const owed = await client.range({ ...keysWithPrefix(owedRestartsPrefix), limit: 1 }, { signal, timeoutMs });
+    if (lock === undefined && owed.kvs.length === 0) return undefined;
+    const isFree = lock === undefined || lock.holder === commandHolder || isLate();
+    const taken = isFree ? await replaceRestartLock(client, lock, commandHolder, signal) : undefined;
+    return taken ?? again;
+  }).catch(unlessStoreFails);
 }
 
 /** It takes no signal, because it also has to run after Ctrl-C. */

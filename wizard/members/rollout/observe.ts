@@ -1,9 +1,9 @@
 // Queries the running cluster for its members, their health, and the leader.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberInfo } from '#cluster';
 import { type Member, quorumSize } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
+import { again, poll } from '../../util/poll.ts';
 import { hasPeerUrlOf, matchMembers } from '../client/member-match.ts';
 import {
   clusterListOf,
@@ -99,13 +99,12 @@ export async function observeUntilStable(
     ({ host, hasRestoredData, rejectsClient }) => host?.isRunning === false || hasRestoredData || rejectsClient,
   );
   const mayHaveQuorum = plan.members.length - silent.length >= quorumSize(plan.members.length);
-  const deadline = performance.now() + settleTimeoutMs;
-  for (;;) {
+  return poll({ intervalMs: pollMs, timeoutMs: settleTimeoutMs, signal }, async (isLate) => {
     const observation = await observeCluster(workspace, addresses, facts);
     const voters = observation.members.filter(({ role }) => role === 'voter');
     const hasQuorum = voters.filter(({ isServing }) => isServing).length >= quorumSize(voters.length);
-    if (hasQuorum || !mayHaveQuorum || performance.now() > deadline) return observation;
+    if (hasQuorum || !mayHaveQuorum || isLate()) return observation;
     report.progress('waiting for a majority of the members');
-    await delay(pollMs, undefined, { signal });
-  }
+    return again;
+  });
 }

@@ -1,10 +1,10 @@
 // Starts and stops background processes on this machine.
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Owner } from '../../dir/ownership.ts';
 import { mayBeAlive, type ProcessIdentity } from '../../dir/process-identity.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { again, poll } from '../../util/poll.ts';
 
 /** The command that starts a member. Its settings are in the environment, which holds no secrets. */
 export interface LaunchCommand {
@@ -56,13 +56,11 @@ function sendSignal(name: string, pid: number, signal: NodeJS.Signals): boolean 
   }
 }
 
-async function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<boolean> {
-  const deadline = performance.now() + withinMs;
-  while (mayBeAlive(identity)) {
-    if (performance.now() > deadline) return false;
-    await delay(pollMs);
-  }
-  return true;
+function hasEnded(identity: ProcessIdentity, withinMs: number): Promise<boolean> {
+  return poll({ intervalMs: pollMs, timeoutMs: withinMs }, async (isLate) => {
+    if (!mayBeAlive(identity)) return true;
+    return isLate() ? false : again;
+  });
 }
 
 /**

@@ -2,7 +2,6 @@
 // is restarted.
 
 import assert from 'node:assert';
-import pRetry from 'p-retry';
 import {
   type Authority,
   isSignedBy,
@@ -22,6 +21,7 @@ import { openRootShell, writeHostFiles } from '../../members/runtime/ssh/root-sh
 import type { Workspace } from '../../members/workspace.ts';
 import type { Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { retry } from '../../util/poll.ts';
 
 export interface RenewedHostCertificate {
   /** The certificate's name, in the form `MEMBER/PROFILE`. */
@@ -102,7 +102,7 @@ export async function renewKubeadmCertificates(
     const hint = `check that its etcd reads ${folder}/etcd, or restart it`;
     throw new WizardError('unhealthy', `${member.name} still presents its old certificate at ${old.where}`, { hint });
   };
-  await pRetry(verify, { retries: 5, factor: 1, signal });
+  await retry({ maxAttempts: 6, intervalMs: 1_000, signal }, verify);
   return issued.map(({ name, profile, serial, notAfter }) => ({
     name: `${member.name}/${profile}`,
     path: `${folder}/${name}`,

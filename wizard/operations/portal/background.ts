@@ -2,7 +2,6 @@
 
 import { open } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { ensureFolder, privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { journalFolderIn } from '../../access/records/journal.ts';
@@ -16,6 +15,7 @@ import { spawnDetached, stopProcess } from '../../members/runtime/processes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { parseJson } from '../../util/input.ts';
+import { again, poll } from '../../util/poll.ts';
 import { mainScriptPath } from '../../version.ts';
 
 const startTimeoutMs = 30_000;
@@ -41,12 +41,10 @@ export async function waitForPortal(
   { plan, dir, signal }: Workspace,
   isStarting = (): boolean => true,
 ): Promise<boolean> {
-  const deadline = performance.now() + startTimeoutMs;
-  while (!(await isPortalRunning(plan, { dir, signal }))) {
-    if (!isStarting() || performance.now() > deadline) return false;
-    await delay(pollMs, undefined, { signal });
-  }
-  return true;
+  return poll({ intervalMs: pollMs, timeoutMs: startTimeoutMs, signal }, async (isLate) => {
+    if (await isPortalRunning(plan, { dir, signal })) return true;
+    return !isStarting() || isLate() ? false : again;
+  });
 }
 
 /** Stops the background portal. Returns false if it was not running. */

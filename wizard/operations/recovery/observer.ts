@@ -1,7 +1,6 @@
 // Observes a cluster for the recovery planner. Changes nothing.
 
 import assert from 'node:assert';
-import { setTimeout as delay } from 'node:timers/promises';
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.ts';
 import { readRestoreRecord } from '../../dir/restore-record.ts';
 import { isReplacingData } from '../../dir/staged-data.ts';
@@ -16,6 +15,7 @@ import type { MemberDataAccess, MemberFacts } from '../../members/runtime/driver
 import type { Workspace } from '../../members/workspace.ts';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
+import { again, poll } from '../../util/poll.ts';
 import { findExpiredCertificates } from './expired.ts';
 import { addressOf, findLiveClusters, toListedMember } from './live-clusters.ts';
 import { readStoredData } from './stored-data.ts';
@@ -117,16 +117,15 @@ export class ClusterObserver {
       ({ isRunning, state, why }) => isRunning && state === 'present' && why === undefined,
     );
     const mayHaveQuorum = running.length >= quorumSize(members.length);
-    const deadline = performance.now() + settleTimeoutMs;
-    for (;;) {
+    return poll({ intervalMs: pollMs, timeoutMs: settleTimeoutMs, signal }, async (isLate) => {
       const clusters = await this.#clusters();
       const serving = clusters.filter((cluster) => cluster.serving.length > 0);
       // While the leader changes, the members of one cluster may report different leaders.
       const isSettled = serving.length === 1 || (serving.length === 0 && !mayHaveQuorum);
-      if (isSettled || performance.now() > deadline) return clusters;
+      if (isSettled || isLate()) return clusters;
       report.progress('waiting for a leader');
-      await delay(pollMs, undefined, { signal });
-    }
+      return again;
+    });
   }
 
   /**

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { certificatesOf, peerName, permitsName } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { readSigningCa } from '../../certificates/ca.ts';
@@ -11,6 +10,7 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { leaveStep } from '../../util/errors/work.ts';
 import { formatNames } from '../../util/format.ts';
+import { again, poll } from '../../util/poll.ts';
 
 /** How long to wait for members to reload changed files. They take up to a second, or longer if the machine is busy. */
 const reloadWithinMs = 20_000;
@@ -72,13 +72,14 @@ export async function waitForReload(
   if ((await requireUniformState(workspace)) === 'stopped') return;
   // If the files are copied manually, there is nothing to wait for.
   const isDelivered = (await deliverChanges(workspace, ['certificates'])) !== undefined;
-  const deadline = performance.now() + (isDelivered ? reloadWithinMs : pollMs);
-  for (let waiting = plan.members; ; ) {
+  let waiting = plan.members;
+  const timeoutMs = isDelivered ? reloadWithinMs : pollMs;
+  await poll({ intervalMs: pollMs, timeoutMs, signal }, async (isLate) => {
     const loaded = await Promise.all(waiting.map(hasLoaded));
     waiting = waiting.filter((_, position) => loaded[position] !== true);
-    if (waiting.length === 0) return;
+    if (waiting.length === 0) return undefined;
     const names = waiting.map(({ name }) => name).join(', ');
-    if (performance.now() > deadline) {
+    if (isLate()) {
       const what = isDelivered
         ? `${names} did not load the new certificates yet: ${steps[step]} continues once they have`
         : `${steps[step]} is waiting for you to install the new files on ${names}`;
@@ -86,8 +87,8 @@ export async function waitForReload(
       throw new WizardError('rotation', what, { names, hint });
     }
     report.progress(`waiting for ${names}`);
-    await delay(pollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 /**

@@ -4,7 +4,6 @@ import { createPublicKey, type KeyObject } from 'node:crypto';
 import { rename } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import {
   ensureFolder,
   generateKey,
@@ -25,6 +24,7 @@ import type { PortalAddress } from '../../operations/portal/contact.ts';
 import { clusterOfSettings, kitFolderName } from '../../operations/portal/kit-name.ts';
 import { clusterNameRule, userNameRule } from '../../plan/rules.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { again, poll } from '../../util/poll.ts';
 import { isDeviceKeyType } from '../device-keys.ts';
 import type { EnrolmentOffer, JoinedKit, JoinResult } from '../enrolment/enrolment.ts';
 import type { InvitationProof } from '../enrolment/invitation.ts';
@@ -159,7 +159,8 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
   // Check again, because another account may have created the folder or the key in the meantime.
   await refusePlantedFiles([folder, keyPath]);
   const key = publicPem(await readPrivateKey(keyPath));
-  for (let told = false; ; told = true) {
+  let told = false;
+  return poll({ intervalMs: pollMs, signal }, async () => {
     const joined: JoinResult = await requestPortalJson(
       target,
       `/join/${id}/certificate`,
@@ -179,8 +180,9 @@ export async function joinCluster(options: JoinOptions): Promise<JoinedKit> {
       return joined;
     }
     if (!told) options.waiting(joined.waiting);
-    await delay(pollMs, undefined, { signal });
-  }
+    told = true;
+    return again;
+  });
 }
 
 /**

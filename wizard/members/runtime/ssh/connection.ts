@@ -1,8 +1,8 @@
 // Logs in to one host, and runs scripts there as root.
 
-import pRetry from 'p-retry';
 import { quoteShell, quoteShellIfNeeded } from '#templates';
 import { WizardError } from '../../../util/errors/errors.ts';
+import { retry } from '../../../util/poll.ts';
 import { type Channel, collectText, type RunOptions, runOnChannel } from './channel.ts';
 import { explainMissingShell, isDroppedConnection, isProxyFailure, withOutput } from './failures.ts';
 
@@ -143,12 +143,8 @@ export class HostConnection {
     const attempt = () =>
       this.#whilePrompting(() => this.#runId(signal).catch((error) => this.#rethrowWithProxyError(error, signal)));
     // A busy sshd, or one under a brute-force attack, drops some new connections (MaxStartups).
-    return pRetry(attempt, {
-      retries: 4,
-      factor: 1,
-      signal,
-      shouldRetry: ({ error }) => isDroppedConnection(error.message),
-    });
+    const shouldRetry = (error: unknown): boolean => error instanceof Error && isDroppedConnection(error.message);
+    return retry({ maxAttempts: 5, intervalMs: 1_000, signal, shouldRetry }, attempt);
   }
 
   /**
@@ -190,8 +186,8 @@ export class HostConnection {
       const password = (number === 1 ? known : undefined) ?? (await passwords.ask(this.destination, number > 1));
       await this.#useSudo(sudoWith(password), signal);
     };
-    const retries = maxPasswordPrompts - (known === undefined ? 1 : 0);
-    await pRetry(attempt, { retries, minTimeout: 0, signal, shouldRetry: ({ error }) => needsPrompt(error) });
+    const maxAttempts = maxPasswordPrompts + (known === undefined ? 0 : 1);
+    await retry({ maxAttempts, intervalMs: 0, signal, shouldRetry: needsPrompt }, attempt);
   }
 
   async #useSudo(sudo: Sudo, signal: AbortSignal): Promise<void> {

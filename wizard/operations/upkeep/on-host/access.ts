@@ -1,6 +1,5 @@
 // What ends access on a member's host without an administrator: revocation lists, and end dates.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { EtcdClient, type MemberStatus } from '#cluster';
 import { type ClientFiles, readClientFiles, readText } from '#pki';
 import { describeEndedGrant, endPassedGrants } from '../../../access/end-dates.ts';
@@ -9,6 +8,7 @@ import { type Restarter, UnattendedRestarts } from '../../../access/unattended-r
 import type { Session } from '../../../dir/session.ts';
 import { isUnavailable } from '../../../members/client/client.ts';
 import { requestStatus, serves } from '../../../members/client/survey.ts';
+import { again, poll } from '../../../util/poll.ts';
 import type { HostInstallation } from './installation.ts';
 import { restartOwnMember } from './restart.ts';
 import { exchangeRevocationList } from './revocation-list.ts';
@@ -67,16 +67,15 @@ export async function runAccessJob(installation: HostInstallation, job: Job): Pr
     restart: () => restartOwnMember(installation),
     exclusively: (work) => work(),
   };
-  const deadline = performance.now() + turnTimeoutMs;
   // While another member restarts, this one may briefly have no leader. The job then keeps waiting.
   let isWaiting = false;
-  do {
-    if (isWaiting) await delay(pollMs, undefined, { signal });
+  await poll({ intervalMs: pollMs, timeoutMs: turnTimeoutMs, signal }, async (isLate) => {
     await endAccessOnce(installation, job).finally(() =>
       atOwnMember(installation, job, async (client, _status, _keyPath, tls) => {
         const progress = await restarts.advance({ client, tls, signal }, restarter);
         isWaiting = progress === 'waiting' || (isWaiting && progress === 'unhealthy');
       }),
     );
-  } while (isWaiting && performance.now() < deadline);
+    return isWaiting && !isLate() ? again : undefined;
+  });
 }

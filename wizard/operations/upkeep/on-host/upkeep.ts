@@ -2,7 +2,6 @@
 // maintains the store, so these tasks never overlap, and any host may be down.
 
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Gauge, Registry } from 'prom-client';
 import type { MemberStatus } from '#cluster';
@@ -36,6 +35,7 @@ import {
 import { exporterFolder, type HostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
 import { firstMessage } from '../../../util/errors/suppressed.ts';
 import { formatMegabytes } from '../../../util/format.ts';
+import { again, poll } from '../../../util/poll.ts';
 import { uploadDirCopy } from '../backups.ts';
 import { compactOldHistory } from '../compact.ts';
 import { failOnAlarm } from '../defragment.ts';
@@ -94,13 +94,11 @@ const settlePollMs = 500;
  * boots, which should not fail the upkeep unit.
  */
 async function readSettledStatus(client: EtcdClient, endpoint: string, signal: AbortSignal): Promise<MemberStatus> {
-  const deadline = performance.now() + settleTimeoutMs;
-  while (performance.now() < deadline) {
+  return poll({ intervalMs: settlePollMs, timeoutMs: settleTimeoutMs, signal }, async (isLate) => {
+    if (isLate()) return client.status(endpoint, { signal });
     const response = await requestStatus(client, endpoint, { signal });
-    if (serves(response)) return response.status;
-    await delay(settlePollMs, undefined, { signal });
-  }
-  return client.status(endpoint, { signal });
+    return serves(response) ? response.status : again;
+  });
 }
 
 /** One run of the timer. */
