@@ -218,19 +218,11 @@ export class Metrics {
   }
 
   applied(operation: string, succeeded: boolean, seconds: number): void {
-    let durations = this.applies.get(operation);
-    if (durations === undefined) {
-      durations = new RequestDurations();
-      this.applies.set(operation, durations);
-    }
+    const durations = this.applies.getOrInsertComputed(operation, () => new RequestDurations());
     durations[succeeded ? 'succeeded' : 'failed'].observe(seconds);
   }
 
   method(path: string, type: MethodType): MethodMetrics {
-    const known = this.methods.get(path);
-    if (known !== undefined) return known;
-    const made = new MethodMetrics(type, this.extensive);
-    this.methods.set(path, made);
-    return made;
+    return this.methods.getOrInsertComputed(path, () => new MethodMetrics(type, this.extensive));
   }
 }

@@ -44,8 +44,8 @@ export class ChannelPool {
   acquire(endpoint: Endpoint, tls: ClientTls, options: TransportOptions): HeldChannel {
     const key = [endpoint.text, options.sockets?.get(endpoint.text), tls.ca, tls.cert, tls.key].join('\0');
     if (this.#entries.get(key)?.channel.hasUnansweredCall) this.#retire(key);
-    const entry: Entry = this.#entries.get(key) ?? { channel: new Channel(endpoint, tls, options), holders: new Set() };
-    this.#entries.set(key, entry);
+    const open = (): Entry => ({ channel: new Channel(endpoint, tls, options), holders: new Set() });
+    const entry = this.#entries.getOrInsertComputed(key, open);
     clearTimeout(entry.idleTimer);
     const held: HeldChannel = { channel: entry.channel, release: () => this.#release(key, entry, held) };
     entry.holders.add(held);

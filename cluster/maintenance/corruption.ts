@@ -155,7 +155,7 @@ function minority(all: readonly PeerHash[]): readonly MemberId[] {
 
 function grouped(all: readonly PeerHash[]): ReadonlyMap<number, readonly MemberId[]> {
   const groups = new Map<number, MemberId[]>();
-  for (const { id, hash } of all) groups.set(hash.hash, [...(groups.get(hash.hash) ?? []), id]);
+  for (const { id, hash } of all) groups.getOrInsert(hash.hash, []).push(id);
   return groups;
 }
 

@@ -349,12 +349,5 @@ function admissionOf({ material, rules = {}, logger }: PeerNetworkOptions): TlsA
     : new TlsAdmissionControl({ material, rules: asked, forMembers: true, logger });
 }
 
-function byReceiver(messages: readonly Message[]): ReadonlyMap<MemberId, readonly Message[]> {
-  const groups = new Map<MemberId, Message[]>();
-  for (const message of messages) {
-    const group = groups.get(message.to);
-    if (group === undefined) groups.set(message.to, [message]);
-    else group.push(message);
-  }
-  return groups;
-}
+const byReceiver = (messages: readonly Message[]): ReadonlyMap<MemberId, readonly Message[]> =>
+  Map.groupBy(messages, ({ to }) => to);

@@ -51,7 +51,7 @@ const shape = z.object({
 export type ApplicationSettings = z.infer<typeof shape>;
 
 function corefileArguments(text: string, directive: string): string[] {
-  const [, line = ''] = new RegExp(`^\\s*${directive} (.*)`, 'm').exec(text) ?? [];
+  const [, line = ''] = new RegExp(`^\\s*${RegExp.escape(directive)} (.*)`, 'm').exec(text) ?? [];
   const words = line.matchAll(/"((?:\\.|[^"\\])*)"|\S+/g);
   return [...words].map(([word, quoted]) => quoted?.replaceAll('\\"', '"') ?? word);
 }

@@ -190,7 +190,6 @@ const rolesByName = new WeakMap<readonly Role[], ReadonlyMap<string, Role>>();
 
 /** Returns the plan's entries for a user's roles. The role root has none. */
 export function rolesOfUser({ access: { roles } }: Plan, user: Pick<User, 'roles'>): readonly Role[] {
-  const known = rolesByName.get(roles) ?? new Map(roles.map((role) => [role.name, role]));
-  rolesByName.set(roles, known);
+  const known = rolesByName.getOrInsertComputed(roles, () => new Map(roles.map((role) => [role.name, role])));
   return [...new Set(user.roles)].flatMap((name) => known.get(name) ?? []);
 }

@@ -28,7 +28,7 @@ export function describeReplacedEdits(edits: readonly FieldEdit[]): readonly str
   const valuesByPath = new Map<string, Set<string>>();
   for (const { path, value } of edits) {
     const name = formatFieldPath(path);
-    valuesByPath.set(name, (valuesByPath.get(name) ?? new Set()).add(JSON.stringify(value)));
+    valuesByPath.getOrInsert(name, new Set()).add(JSON.stringify(value));
   }
   const repeated = [...valuesByPath].filter(([, values]) => values.size > 1);
   return repeated.map(([name]) => `${name} is set more than once; only the last value is used`);

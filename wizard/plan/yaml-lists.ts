@@ -29,7 +29,7 @@ function listBelow(text: string, heading: string, start: number): BlockList | un
 /** Finds the block list under the least indented field of this name. A user's `roles` are below the plan's. */
 export function findBlockList(text: string, field: string): BlockList | undefined {
   const depthOf = ([heading]: RegExpExecArray): number => heading.search(/\S/);
-  const headings = [...text.matchAll(new RegExp(`^ *["']?${field}["']? *:.*`, 'gm'))];
+  const headings = [...text.matchAll(new RegExp(`^ *["']?${RegExp.escape(field)}["']? *:.*`, 'gm'))];
   const [first] = headings.sort((a, b) => depthOf(a) - depthOf(b));
   return first && listBelow(text, first[0], first.index + first[0].length);
 }

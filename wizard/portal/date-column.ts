@@ -17,7 +17,7 @@ function collectNames(part: 'month' | 'weekday', samples: readonly Date[]): Read
     for (const [index, date] of samples.entries()) {
       const value = format.formatToParts(date).find(({ type }) => type === part)?.value ?? '';
       const name = value.toLowerCase().replace('.', '');
-      names.set(name, (names.get(name) ?? new Set<number>()).add(index));
+      names.getOrInsert(name, new Set()).add(index);
     }
   return names;
 }

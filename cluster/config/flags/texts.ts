@@ -45,8 +45,7 @@ export function parseMembers(value: string): readonly InitialMember[] {
   for (const part of splitList(value)) {
     const at = part.indexOf('=');
     if (at < 1) rejectFlagValue(`"${part}" does not have the form NAME=URL`);
-    const name = part.slice(0, at);
-    byName.set(name, [...(byName.get(name) ?? []), parseAddress(part.slice(at + 1))]);
+    byName.getOrInsert(part.slice(0, at), []).push(parseAddress(part.slice(at + 1)));
   }
   return [...byName].map(([name, addresses]) => ({ name, urls: addresses }));
 }

@@ -32,8 +32,7 @@ export function grantsFromHistory(history: AccessHistory): readonly RoleGrant[] 
   const open = new Map<string, Map<string, number>>();
   for (const event of history) {
     const { kind, user, role = '', at, by, source = '', reason, until } = event;
-    const held = open.get(user) ?? new Map<string, number>();
-    open.set(user, held);
+    const held = open.getOrInsertComputed(user, () => new Map());
     const present = grants[held.get(role) ?? -1];
     const end = (ended: string): void => {
       const position = held.get(ended) ?? -1;
@@ -52,15 +51,8 @@ export function grantsFromHistory(history: AccessHistory): readonly RoleGrant[] 
   return grants;
 }
 
-export function groupByUser<Item extends { readonly user: string }>(items: Iterable<Item>): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const group = groups.get(item.user) ?? [];
-    group.push(item);
-    groups.set(item.user, group);
-  }
-  return groups;
-}
+export const groupByUser = <Item extends { readonly user: string }>(items: Iterable<Item>): Map<string, Item[]> =>
+  Map.groupBy(items, ({ user }) => user);
 
 export const activeGrants = (history: AccessHistory): readonly RoleGrant[] =>
   grantsFromHistory(history).filter(({ to }) => to === undefined);

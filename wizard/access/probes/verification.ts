@@ -4,6 +4,7 @@ import type { Reporter } from '../../dir/session.ts';
 import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.ts';
 import { type Hint, renderHint } from '../../util/errors/hints.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
+import { groupsOf } from '../../util/groups.ts';
 
 /** What each claim says about its subjects. The keys are part of `--json`. */
 const claims = {
@@ -86,14 +87,8 @@ const order: readonly Outcome['outcome'][] = ['confirmed', 'unverified', 'refute
 
 /** The worst news last. */
 export function summarizeVerifications(verifications: readonly Verification[]): readonly VerificationSummary[] {
-  const groups = new Map<string, [Verification, ...Verification[]]>();
-  for (const each of verifications) {
-    const key = JSON.stringify([each.claim, each.outcome, reasonOf(each)]);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
-  return [...groups.values()].map(summarize).sort((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome));
+  const groups = groupsOf(verifications, (each) => [each.claim, each.outcome, reasonOf(each)]);
+  return groups.map(summarize).sort((a, b) => order.indexOf(a.outcome) - order.indexOf(b.outcome));
 }
 
 export const verificationsJson = (verifications: readonly Verification[]): readonly object[] =>

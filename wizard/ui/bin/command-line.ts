@@ -50,8 +50,7 @@ function resolveDir(given: string | undefined): string {
 const acceptedRisks = new WeakMap<Context['terminal'], Set<string>>();
 
 async function confirmRisk({ terminal }: Invocation, { yes }: GlobalOptions, question: string): Promise<boolean> {
-  const accepted = acceptedRisks.get(terminal) ?? new Set();
-  acceptedRisks.set(terminal, accepted);
+  const accepted = acceptedRisks.getOrInsert(terminal, new Set());
   if (accepted.has(question)) return true;
   if (yes === true || !terminal.interactive) return false;
   if (await (await import('../cli/prompts/ask.ts')).confirmChange(question)) accepted.add(question);

@@ -1,5 +1,6 @@
 import type { SkippedCheck } from '../../util/errors/skipped.ts';
 import { pluralize } from '../../util/format.ts';
+import { groupsOf } from '../../util/groups.ts';
 import type { Terminal } from './terminal.ts';
 
 const maxPlaces = 4;
@@ -11,14 +12,7 @@ function listPlaces(alike: readonly SkippedCheck[]): string {
 
 /** Prints the skipped checks, with one line for each combination of check and reason. */
 export function printSkippedChecks(terminal: Terminal, skipped: readonly SkippedCheck[]): void {
-  const groups = new Map<string, [SkippedCheck, ...SkippedCheck[]]>();
-  for (const each of skipped) {
-    const key = JSON.stringify([each.check, each.why, each.next]);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [each]);
-    else group.push(each);
-  }
-  for (const alike of groups.values()) {
+  for (const alike of groupsOf(skipped, ({ check, why, next }) => [check, why, next])) {
     const [{ check, why, next }] = alike;
     terminal.finding(`${terminal.paint('cyan', 'skipped')} ${listPlaces(alike)}: ${check} (${why})`);
     if (next !== undefined) terminal.result(terminal.typed(`    next: ${next}`));

@@ -32,7 +32,7 @@ const change = async ({ interview }: Editing, what: Change): Promise<unknown> =>
 function hasOnlyExample({ state: { answered, answers }, keepsExample = false }: Editing): boolean {
   if (keepsExample || hasAnswer(answers, 'accessFields')) return false;
   const [first, ...others] = userGroups(answers);
-  const ofExample = answered.filter(({ id }) => new RegExp(`^${exampleUser}[A-Z]`).test(id));
+  const ofExample = answered.filter(({ id }) => new RegExp(`^${RegExp.escape(exampleUser)}[A-Z]`).test(id));
   return (
     first?.id === exampleUser &&
     others.length === 0 &&
@@ -107,7 +107,7 @@ const groupLabels: Readonly<Record<string, string>> = {
 };
 
 function groupEntries(editing: Editing, group: UserGroup): readonly Entry[] {
-  const partOf = (id: string): string => new RegExp(`^${group.id}([A-Z].*)`).exec(id)?.[1] ?? '';
+  const partOf = (id: string): string => new RegExp(`^${RegExp.escape(group.id)}([A-Z].*)`).exec(id)?.[1] ?? '';
   const entryOf = (question: Question): readonly Entry[] => {
     const part = partOf(question.id);
     const label = groupLabels[part];
@@ -171,7 +171,7 @@ const rowOf = (id: string): string => Object.entries(rows).find(([, ids]) => ids
 
 /** Returns the questions that are listed by themselves. Two of them exist only to hold an option of `init`. */
 function listedQuestions({ answered, answers }: InterviewState): readonly Question[] {
-  const ofGroup = new RegExp(`^(${groupIds(answers).join('|')})[A-Z]`);
+  const ofGroup = new RegExp(`^(${groupIds(answers).map(RegExp.escape).join('|')})[A-Z]`);
   const isUnusedOption = (id: string): boolean => ['port', 'accessFields'].includes(id) && !hasAnswer(answers, id);
   return answered.filter(({ id }) => !ofGroup.test(id) && !isUnusedOption(id));
 }

@@ -217,10 +217,7 @@ export class HostConnection {
     args: readonly string[],
     options: RunOptions,
   ): Promise<string> {
-    let onLoaded = (): void => {};
-    const loaded = new Promise<void>((resolve) => {
-      onLoaded = resolve;
-    });
+    const { promise: loaded, resolve: onLoaded } = Promise.withResolvers<void>();
     async function* input(): AsyncGenerator<Uint8Array> {
       if (password !== undefined) {
         yield Buffer.from(`${password}\n`);

@@ -52,9 +52,7 @@ export class SshPool {
     this.#folder ??= mkdtempSync(join(tmpdir(), 'quorate-'));
     if (this.options.withTerminal !== undefined) this.#prompts ??= new SshPrompts(this.#folder, this.options.signal);
     const controlPath = join(this.#folder, String(this.#channels.size));
-    const channel = this.#channels.get(key) ?? new SshChannel(destination, args, controlPath, this.#prompts);
-    this.#channels.set(key, channel);
-    return channel;
+    return this.#channels.getOrInsertComputed(key, () => new SshChannel(destination, args, controlPath, this.#prompts));
   }
 
   /** Forgets which hosts could be reached, so that each is tried again. Open logins are reused. */
