@@ -1,6 +1,6 @@
 import { Scalar, stringify, YAMLMap } from 'yaml';
 import { containerProbes, containerResources, containerSecurity, type PodFields } from './pod-fields.ts';
-import { TemplateError, type Variables } from './quoting.ts';
+import { quoteShellIfNeeded, TemplateError, type Variables } from './quoting.ts';
 
 /** A member as a static pod, which the kubelet starts from a file, without the API server. */
 export interface StaticPod {
@@ -22,6 +22,12 @@ export interface StaticPod {
   readonly lowPort?: boolean;
   /** A symbolic link to the member's data. While it exists and its target does not, the member does not start. */
   readonly dataLink?: string;
+  /**
+   * Keeps the member from starting empty on a host where no script creates `dataLink`.
+   * - `marker`: the included store records that it has data in the folder that the kubelet creates at that path.
+   * - `member-folder`: etcd can't record that, so it never starts without the folder `member` in its data folder.
+   */
+  readonly dataGuard?: 'marker' | 'member-folder';
   /** The user's fields, which override or extend the pod's defaults. */
   readonly fields?: PodFields;
 }
@@ -88,6 +94,23 @@ const staticPodHeader = `# Runs one member of the cluster. The kubelet starts it
 # Keep no copy of this file in the kubelet's folder: the kubelet would read that too.
 `;
 
+const dataCheckPath = '/run/data-check';
+
+const memberFolderHeader = ({ dataFolder }: StaticPod): string =>
+  `# etcd does not start without the folder "member" of its data. Only for the first start of a new or replaced member:
+#   mkdir -p -m 700 ${quoteShellIfNeeded(`${dataFolder}/member`)}
+`;
+
+/**
+ * The container runtime can't create a missing mount point in a read-only mount, so every start of the container fails
+ * without the folder `member`. A hostPath of the type Directory is checked only when the pod is set up: at a restart of
+ * the container, the runtime would create it.
+ */
+const memberFolderMounts = [
+  { name: 'data', mountPath: '/run/required-data', readOnly: true },
+  { name: 'required-data', mountPath: '/run/required-data/member', readOnly: true },
+];
+
 /** The manifest for the kubelet's staticPodPath. */
 export function staticPod(pod: StaticPod): string {
   const { fields = {} } = pod;
@@ -95,6 +118,8 @@ export function staticPod(pod: StaticPod): string {
   const capabilities = ['DAC_OVERRIDE', ...(pod.lowPort === true ? ['NET_BIND_SERVICE'] : [])];
   const logFolders = pod.logFolder === undefined ? [] : [pod.logFolder];
   const dataLinks = pod.dataLink === undefined ? [] : [pod.dataLink];
+  const writesMarker = pod.dataGuard === 'marker' && pod.dataLink !== undefined;
+  const needsMemberFolder = pod.dataGuard === 'member-folder';
   const manifest = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -115,7 +140,10 @@ export function staticPod(pod: StaticPod): string {
           image: pod.image,
           imagePullPolicy: 'IfNotPresent',
           command: pod.command.map(doubleQuotedScalar),
-          env: containerVariables(pod.variables, fields),
+          env: containerVariables(
+            { ...pod.variables, ...(writesMarker && { QUORATE_DATA_MARKER: dataCheckPath }) },
+            fields,
+          ),
           resources: containerResources({ cpu: '100m', memory: '100Mi' }, fields),
           ...containerProbes({ host: '127.0.0.1', port: pod.metricsPort }, fields),
           securityContext: {
@@ -129,7 +157,8 @@ export function staticPod(pod: StaticPod): string {
             { name: 'certificates', mountPath: pod.certificateFolder, readOnly: true },
             { name: 'data', mountPath: pod.dataFolder },
             ...logFolders.map((mountPath) => ({ name: 'logs', mountPath })),
-            ...dataLinks.map(() => ({ name: 'data-check', mountPath: '/run/data-check', readOnly: true })),
+            ...dataLinks.map(() => ({ name: 'data-check', mountPath: dataCheckPath, readOnly: !writesMarker })),
+            ...(needsMemberFolder ? memberFolderMounts : []),
           ],
         },
       ],
@@ -138,10 +167,11 @@ export function staticPod(pod: StaticPod): string {
         { name: 'data', hostPath: { path: pod.dataFolder, type: 'DirectoryOrCreate' } },
         ...logFolders.map((path) => ({ name: 'logs', hostPath: { path, type: 'DirectoryOrCreate' } })),
         ...dataLinks.map((path) => ({ name: 'data-check', hostPath: { path, type: 'DirectoryOrCreate' } })),
+        ...(needsMemberFolder ? [{ name: 'required-data', emptyDir: {} }] : []),
       ],
     },
   };
-  return staticPodHeader + yamlDocuments([manifest]);
+  return staticPodHeader + (needsMemberFolder ? memberFolderHeader(pod) : '') + yamlDocuments([manifest]);
 }
 
 /** A certificate as a Kubernetes Secret. */

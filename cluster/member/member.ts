@@ -26,6 +26,7 @@ import { CleanupStack } from './closing.ts';
 import { CorruptionMonitor } from './corruption-checks.ts';
 import { checkForEtcdData, createDataDir, dataDir, type MemberIdentity } from './data/folder.ts';
 import { FolderLock } from './data/lock.ts';
+import { markData, requireMarkedData } from './data/marker.ts';
 import { resolveMemberIdentity } from './identity.ts';
 import { AuditLog } from './logs/audit-log.ts';
 import { proposeUntilApplied } from './own-proposals.ts';
@@ -42,6 +43,8 @@ export interface MemberOptions {
   readonly version: string;
   /** The flags that `config` was read from, which a user with the role root can request. */
   readonly flags?: ApiState['flags'];
+  /** A folder on another disk than the data, in which the member records that it has data. */
+  readonly markerFolder?: string | undefined;
 }
 
 /** A running member of a cluster. Opens all parts, and closes them in reverse order. */
@@ -93,11 +96,12 @@ export class Member implements AsyncDisposable {
   }
 
   async #start(signal: AbortSignal): Promise<void> {
-    const { config, logger } = this.#options;
+    const { config, logger, markerFolder } = this.#options;
     const dir = dataDir(config.dataDir, config.walDir);
     const access = await this.#initialAccess();
     logger.info('starting a member', { ...startupLogFields(config), 'server-version': this.#options.version });
     checkForEtcdData(dir, config, logger);
+    if (markerFolder !== undefined) requireMarkedData(markerFolder, dir);
     await createDataDir(dir);
     const lock = await FolderLock.take(dir.root);
     this.#closing.add(() => lock.release());
@@ -156,6 +160,11 @@ export class Member implements AsyncDisposable {
     });
     replica = opened;
     this.#closing.add(() => opened.close());
+    // A full or read-only system disk must not stop a member that has its data.
+    if (markerFolder !== undefined)
+      await markData(markerFolder, dir).catch((error: unknown) =>
+        logger.warn('failed to record that the member has data', { error }),
+      );
     const changes = createReconfigurationPolicy({
       replica: opened,
       logger,

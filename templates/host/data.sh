@@ -1,9 +1,10 @@
 # The member's data folder, and the link that shows when its data is missing.
 
 # The names in the data folder that do not match the pattern $1. "default" is the data of the etcd that Debian starts.
+# An empty folder "member" only lets a pod of etcd start.
 data_except() {
   [ -d "$data" ] || return 0
-  find "$data/" -mindepth 1 -maxdepth 1 | sed 's,.*/,,' | sort | grep -vxE "$1|lost.found|default|[.]removed.*" || true
+  find "$data/" -mindepth 1 -maxdepth 1 ! \( -name member -empty \) | sed 's,.*/,,' | sort | grep -vxE "$1|lost.found|default|[.]removed.*" || true
 }
 
 # The SHA-256 of the database in the first data of a new etcd cluster, until the member's first start is confirmed.
@@ -27,13 +28,16 @@ drop_unused_first_data() {
 used_data() { if has_unused_first_data; then data_except 'retired-.*|restored|member'; else data_except 'retired-.*|restored'; fi; }
 
 # Points to the member's Raft log once it has one. The unit and the pod do not start while the link dangles, as when a disk is
-# not mounted: the member would create a new, empty cluster. Before that, the kubelet creates an empty folder in its place.
+# not mounted: the member would create a new, empty cluster. Before that, the kubelet creates a folder in its place, in which
+# the included store records that it has data.
 data_link=$etc/.data
 if [ "$command" = etcd ]; then raft_log=$data/member/wal; else raft_log=$data/log; fi
 
 has_raft_log() { [ -d "$raft_log" ]; }
 
-unlink_data() { [ ! -L "$data_link" ] || rm "$data_link"; }
+unlink_data() { if [ -L "$data_link" ]; then rm "$data_link"; else rm -f "$data_link"/*; fi; }
+
+is_data_link_dangling() { [ -L "$data_link" ] && [ ! -e "$data_link" ]; }
 
 # A member that joins a cluster begins without data, and can't create a new one.
 link_data() {

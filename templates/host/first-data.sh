@@ -63,7 +63,7 @@ first_start() {
 
 # Whether a start would found an empty cluster. While the link to lost data dangles, the member does not start at all.
 would_start_empty() {
-  [ -z "$(used_data)" ] && { [ ! -L "$data_link" ] || [ -e "$data_link" ]; } &&
+  [ -z "$(used_data)" ] && ! is_data_link_dangling &&
     next_settings | grep -qE '^ETCD_INITIAL_CLUSTER_STATE="?new'
 }
 

@@ -174,6 +174,8 @@ start() {
   # The kubelet would create it with mode 0755.
   private_folder "$data"
   chmod go-rwx "$data"
+  # The pod of etcd does not start without this folder.
+  [ "$command" != etcd ] || is_data_link_dangling || mkdir -p "$data/member"
   log_files >"$earlier_logs"
   public_folder "$(dirname "$active_manifest")"
   cp "$uploaded_manifest" "$(staged "$active_manifest")"

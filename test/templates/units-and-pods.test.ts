@@ -328,9 +328,14 @@ for (const installation of installations) {
       t.deepEqual(container.securityContext.capabilities, podCapabilities(expected.isPrivileged));
       t.is(variablesOf(container).ETCD_DATA_DIR, data);
       checkReferences(t, files, installation);
+      const { QUORATE_DATA_MARKER: marker, ...settings } = variablesOf(container);
+      const guard = service.startsWith('etcd')
+        ? [{ readOnly: true }, { name: 'data', readOnly: true }, { mountPath: '/run/required-data/member' }]
+        : [{ name: 'data-check', mountPath: marker, readOnly: false }];
+      t.like(container.volumeMounts.slice(2), guard);
       checkSettings(
         t,
-        variablesOf(container),
+        settings,
         expected,
         [...files.keys()].filter((file) => dirname(file) === etc),
       );

@@ -61,6 +61,7 @@ const pod = objectWith<templates.StaticPod>({
   metricsPort: required,
   lowPort: optional,
   dataLink: z.string().optional(),
+  dataGuard: z.enum(['marker', 'member-folder']).optional(),
   fields: podFields.optional(),
 });
 

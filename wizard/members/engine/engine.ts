@@ -91,8 +91,6 @@ export interface Engine {
   /** Known flaws in how this version enforces permissions. */
   versionWarnings(version: string): readonly Finding[];
 
-  /** Relative to the data folder. */
-  readonly raftLogFolder: string;
   hasData(folder: string): Promise<boolean>;
   /**
    * In hexadecimal.

@@ -73,7 +73,6 @@ export const etcdEngine: Engine = {
   checkVersion,
   versionWarnings,
 
-  raftLogFolder: 'member/wal',
   hasData: async (folder) => (await listFolder(join(folder, 'member', 'wal'))).some((name) => name.endsWith('.wal')),
   clusterId: async (folder) => (await loadSnapshots()).readWalClusterId(folder),
   lastEntry: async (folder) => (await loadSnapshots()).readLastWalEntry(folder),

@@ -51,7 +51,6 @@ export const includedEngine: Engine = {
   checkVersion: () => [],
   versionWarnings: () => [],
 
-  raftLogFolder: 'log',
   hasData: async (folder) =>
     (await listFolder(join(folder, 'log'))).length > 0 || pathExists(join(folder, 'store', 'data.mdb')),
   clusterId: async (folder) => (await loadSnapshots()).readDataDirClusterId(folder),

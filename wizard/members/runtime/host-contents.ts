@@ -139,17 +139,21 @@ function renamingLines({ suffix, crlFolder, hostPath }: HostLayout): readonly st
   ];
 }
 
-/** Explains how to create a pod's link to the data by hand. Installers create it with templates/host/data.sh. */
-function dataLinkLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readonly string[] {
+/** Explains a pod's `dataGuard` to users without an installer. */
+function dataGuardLines(plan: Plan, { dataLink, dataFolder }: HostLayout): readonly string[] {
+  if (plan.cluster.engine === 'included')
+    return [
+      '',
+      `A member that has had data does not start without it. Delete ${markdownCode(dataLink)} when you replace the member.`,
+    ];
   const [folder = '', ...others] = new Set(plan.members.map(dataFolder));
-  const raftLog = `${others.length === 0 ? folder : 'DATA-FOLDER'}/${engineFor(plan).raftLogFolder}`;
   return [
     '',
-    'Without an installer, also create this link after the first start. Otherwise a member whose disk is not mounted can',
-    'start as a new, empty cluster without auth. Delete the link when you replace the member.',
+    'The pod does not start without data, so that a disk that is not mounted never leads to a new, empty cluster. Without',
+    'an installer, run this before you copy the manifest of a new or replaced member. Do not run it at every update.',
     '',
     '```sh',
-    `rm -df ${dataLink} && ln -s ${quoteShellIfNeeded(raftLog)} ${dataLink}`,
+    `rm -rf ${dataLink} && mkdir -p -m 700 ${quoteShellIfNeeded(`${others.length === 0 ? folder : 'DATA-FOLDER'}/member`)}`,
     '```',
   ];
 }
@@ -245,7 +249,7 @@ export function staticPodSteps(plan: Plan, layout: HostLayout, folder: string, i
       'To install the files with configuration management instead, keep their modes, make root their owner, and copy the',
       'manifest last.',
       ...(image.isBuilt ? imageImportLines(image) : []),
-      ...dataLinkLines(plan, layout),
+      ...dataGuardLines(plan, layout),
     ].join('\n'),
   };
 }

@@ -52,6 +52,7 @@ export function staticPodRuntime(plan: Plan): Runtime {
       ...(logFilesOf(effectiveSettings(plan, member)).length > 0 && { logFolder: `/var/log/${service}` }),
       metricsPort: metricsPort(member),
       dataLink: common.dataLink,
+      dataGuard: engine.name === 'etcd' ? 'member-folder' : 'marker',
       fields: plan.cluster.pod ?? {},
       lowPort: listensOnLowPort(settings(member)),
     }),

@@ -50,7 +50,9 @@ export async function serveCommand(args: readonly string[]): Promise<ExitCode> {
   for (const warning of warnings) logger.warn(warning);
   const { signal } = abortOnSignals('SIGTERM', 'SIGINT');
   try {
-    const member = await startUnlessEnded({ config, flags, logger, version: version() }, signal);
+    // The manifest of a static pod sets it.
+    const markerFolder = process.env.QUORATE_DATA_MARKER || undefined;
+    const member = await startUnlessEnded({ config, flags, logger, version: version(), markerFolder }, signal);
     if (member !== undefined)
       notifySystemd(signal).catch((error: unknown) => {
         if (!signal.aborted) logger.warn('failed to notify systemd of readiness', { error });
