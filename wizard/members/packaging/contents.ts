@@ -7,8 +7,8 @@ import { mainScriptPath, version } from '../../version.ts';
 import { combinedRequirements, type LibraryRequirements } from './elf.ts';
 import { listFileEntries, prefixEntryPaths, readManifest } from './packages.ts';
 import type { Code } from './reuse.ts';
-import { formatSbom, nodeComponent, noticesName, npmComponent, sbomName } from './sbom.ts';
-import type { TarEntry } from './tar.ts';
+import { formatSbom, nodeComponent, noticesName, npmComponent, omitComponent, sbomName } from './sbom.ts';
+import { bytesAt, type TarEntry } from './tar.ts';
 
 /** The folder of the package quorate. */
 export const packageRoot = resolve(dirname(mainScriptPath), '../..');
@@ -105,10 +105,26 @@ export function placeAtInstallPath(
     .sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** What Node.js and the native modules among these files need. */
+/**
+ * The optional package for CA keys on tokens. Members never load it. It is compiled when Quorate is installed, so it may
+ * need the newer glibc of that machine.
+ */
+export const tokenPackage = 'pkcs11js';
+
+const isTokenFile = ({ path }: TarEntry): boolean => `/${path}`.includes(`/node_modules/${tokenPackage}/`);
+
+/** Turns the files of an administrator's release into those for a member's host. */
+export const withoutTokenSupport = (files: readonly TarEntry[]): TarEntry[] =>
+  files
+    .filter((file) => !isTokenFile(file))
+    .map((file) =>
+      file.path === sbomName ? { ...file, content: omitComponent(bytesAt(files, sbomName).toString(), tokenPackage) } : file,
+    );
+
+/** What Node.js and the native modules among these files need, without the optional one. */
 export const nativeRequirements = (files: readonly TarEntry[]): LibraryRequirements =>
   combinedRequirements(
-    files.flatMap(({ path, content }) =>
+    files.filter((file) => !isTokenFile(file)).flatMap(({ path, content }) =>
       /\.node$|(^|\/)node$/.test(path) && content instanceof Uint8Array ? [content] : [],
     ),
   );

@@ -13,6 +13,7 @@ import {
   type Platform,
   placeAtInstallPath,
   releaseFiles,
+  withoutTokenSupport,
 } from './contents.ts';
 import { damagedError, packDeployedImage, platformOfDeployed, platformOfDeployedImage } from './deployed.ts';
 import { readVerified } from './downloads.ts';
@@ -152,7 +153,7 @@ async function readBuild(path: string): Promise<Build> {
     version: found,
     nodeVersion: nodeVersionIn(entries),
     architecture,
-    files: entries.map((entry) => ({ ...entry, path: entry.path.slice(home.length) })),
+    files: withoutTokenSupport(entries.map((entry) => ({ ...entry, path: entry.path.slice(home.length) }))),
   };
 }
 

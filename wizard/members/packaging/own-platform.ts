@@ -6,7 +6,7 @@ import { createRequire } from 'node:module';
 import { machine, tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { mainScriptPath } from '../../version.ts';
-import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot } from './contents.ts';
+import { nodeLicenseLink, nodeLicensePath, type Platform, packageRoot, tokenPackage } from './contents.ts';
 import { readElfRequirements } from './elf.ts';
 import {
   externalPackageNames,
@@ -58,9 +58,9 @@ function stripped(path: string): Uint8Array {
  * Loads the native modules, since packages ship several variants.
  * @returns the paths of all that the dynamic linker has loaded
  */
-function loadNativeModules(): readonly string[] {
+function loadNativeModules(names = externalPackageNames(packageRoot)): readonly string[] {
   const require = createRequire(mainScriptPath);
-  for (const name of externalPackageNames(packageRoot)) {
+  for (const name of names) {
     try {
       require(name);
     } catch {
@@ -113,30 +113,32 @@ export function ownPlatform(): Platform {
   return cached;
 }
 
-function readOwnPlatform(): Platform {
-  const loaded = loadNativeModules();
-  const packages = resolveDependencies(packageRoot).flatMap(({ folder, destination }) => {
+/** The files of these packages and their dependencies, with the native modules that this machine loads. */
+function ownPackageFiles(names: readonly string[]): TarEntry[] {
+  const loaded = loadNativeModules(names);
+  return resolveDependencies(packageRoot, names).flatMap(({ folder, destination }) => {
     const files = listFileEntries(folder).flatMap(({ path, mode, source = '' }): TarEntry[] => {
       if (loaded.includes(source)) return [{ path, mode, content: stripped(source) }];
       return isDevelopmentFile(path) ? [] : [{ path, mode, source }];
     });
     return prefixEntryPaths(destination, files);
   });
+}
+
+function readOwnPlatform(): Platform {
   return {
     architecture: machine(),
     nodeVersion: process.versions.node,
     files: [
       { path: 'bin/node', mode: 0o755, content: stripped(process.execPath) },
       { path: nodeLicensePath, mode: 0o644, content: ownNodeLicense() },
-      ...packages,
+      ...ownPackageFiles(externalPackageNames(packageRoot)),
     ],
   };
 }
 
-const isTokenFile = ({ path }: TarEntry): boolean => path.startsWith('node_modules/pkcs11js/');
-
-/** Adds the module for CA keys on tokens, if this machine has compiled one that fits. Members don't use it. */
+/** Adds the module for CA keys on tokens, if this machine has compiled one that fits. It is for administrators only. */
 export function withTokenSupport(platform: Platform): Platform {
-  if (platform.files.some(isTokenFile) || checkOwnNode(platform.architecture) !== undefined) return platform;
-  return { ...platform, files: [...platform.files, ...ownPlatform().files.filter(isTokenFile)] };
+  if (checkOwnNode(platform.architecture) !== undefined) return platform;
+  return { ...platform, files: [...platform.files, ...ownPackageFiles([tokenPackage])] };
 }

@@ -23,11 +23,9 @@ interface Manifest {
 export const readManifest = (folder: string): Manifest =>
   JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
 
-/** The names of the packages that the bundle in `root` loads, as the build has recorded them, and the optional ones. */
-export function externalPackageNames(root: string): readonly string[] {
-  const externals: readonly string[] = JSON.parse(readFileSync(join(root, 'dist/bundle/externals.json'), 'utf8'));
-  return [...externals, ...Object.keys(readManifest(root).optionalDependencies ?? {})];
-}
+/** The names of the packages that the bundle in `root` loads, as the build has recorded them. */
+export const externalPackageNames = (root: string): readonly string[] =>
+  JSON.parse(readFileSync(join(root, 'dist/bundle/externals.json'), 'utf8'));
 
 /** Finds a package as Node.js does for code in `folder`. */
 function findPackage(name: string, folder: string): string | undefined {

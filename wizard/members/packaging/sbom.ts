@@ -34,6 +34,8 @@ export const nodeComponent = (version: string): Component => ({
   licenses: [{ expression: 'MIT' }],
 });
 
+const printSbom = (sbom: object): string => `${JSON.stringify(sbom, null, 2)}\n`;
+
 export function formatSbom(subject: PackageManifest, components: readonly Component[]): string {
   const distinct = [...new Map(components.map((each) => [each.purl, each])).values()];
   const sbom = {
@@ -43,5 +45,10 @@ export function formatSbom(subject: PackageManifest, components: readonly Compon
     metadata: { component: { ...npmComponent(subject), type: 'application' } },
     components: distinct.sort((a, b) => (a.purl < b.purl ? -1 : 1)),
   };
-  return `${JSON.stringify(sbom, null, 2)}\n`;
+  return printSbom(sbom);
+}
+
+export function omitComponent(text: string, name: string): string {
+  const sbom: { readonly components: readonly Component[] } = JSON.parse(text);
+  return printSbom({ ...sbom, components: sbom.components.filter((each) => each.name !== name) });
 }

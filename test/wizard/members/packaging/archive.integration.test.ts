@@ -5,7 +5,14 @@ import { machine } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
 import { releaseInstallPath, writeReleaseFile } from '../../../../wizard/members/packaging/archive.ts';
-import { placeAtInstallPath, relocatableHeader } from '../../../../wizard/members/packaging/contents.ts';
+import {
+  nativeRequirements,
+  placeAtInstallPath,
+  relocatableHeader,
+  tokenPackage,
+} from '../../../../wizard/members/packaging/contents.ts';
+import { readElfRequirements } from '../../../../wizard/members/packaging/elf.ts';
+import { includedRelease } from '../../../../wizard/members/packaging/included.ts';
 import { checkSelfContained, ownPlatform } from '../../../../wizard/members/packaging/own-platform.ts';
 import { version } from '../../../../wizard/version.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
@@ -51,6 +58,34 @@ test("the release archive runs without this machine's Node.js and packages", asy
   const options = { env: { PATH: hosts }, encoding: 'utf8', cwd: hosts, uid: process.getuid?.() || 65_534 } as const;
   for (const command of [join(moved, 'bin/quorate'), './quorate', 'quorate'])
     t.regex(execFileSync(command, ['serve', '--version'], options), /^Quorate Version: /m, command);
+});
+
+test("a host's release lacks the module for tokens, and the glibc which that needs", async (t) => {
+  const own = ownPlatform();
+  t.false(own.files.some(({ path }) => path.includes(tokenPackage)));
+  // As if it had been compiled on a system with a newer glibc.
+  const content = Buffer.from(readFileSync('/bin/true', 'latin1').replace(/GLIBC_2\.\d\d\0/, 'GLIBC_2.99\0'), 'latin1');
+  t.is(readElfRequirements(content).glibcMinor, 99);
+  const folder = `node_modules/${tokenPackage}`;
+  const files = [
+    ...own.files,
+    { path: `${folder}/package.json`, mode: 0o644, content: JSON.stringify({ name: tokenPackage, version: '1.0.0' }) },
+    { path: `${folder}/pkcs11.node`, mode: 0o644, content },
+  ];
+  t.deepEqual(nativeRequirements(files), nativeRequirements(own.files));
+
+  const program = join(temporaryFolder(t), 'program.tar.gz');
+  await writeReleaseFile(program, { ...own, files });
+  const request = {
+    service: 'quorate',
+    architecture: machine(),
+    signal: new AbortController().signal,
+    progress() {},
+    say() {},
+    warn() {},
+  };
+  const ofFile = await includedRelease({ ...request, program });
+  t.is(ofFile.id, (await includedRelease({ ...request, node: process.execPath })).id);
 });
 
 test('a Node.js that needs libraries of its own is not copied to hosts', (t) => {

@@ -48,15 +48,16 @@ export async function packReleaseCommand(
 ): Promise<CommandResult> {
   const path = resolve(file);
   const { ending, make, install } = formOf(path);
-  const choose = ending === '.image.tar' ? chooseImagePlatform : choosePlatform;
-  const chosen = await choose({
+  const isImage = ending === '.image.tar';
+  const chosen = await (isImage ? chooseImagePlatform : choosePlatform)({
     architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
     node: wanted,
     signal,
     progress: terminal.progress,
     warn: (text) => terminal.warnOnce(text),
   });
-  const platform = wanted === undefined ? withTokenSupport(chosen) : chosen;
+  // An archive or a Debian package also installs Quorate for an administrator.
+  const platform = wanted === undefined && !isImage ? withTokenSupport(chosen) : chosen;
   const written = await writeReleaseFile(path, platform, make);
   const node = platform.nodeVersion;
   return {
