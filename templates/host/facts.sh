@@ -1,4 +1,5 @@
 # Reports facts about the host, one on each line: KEY VALUE. wizard/members/runtime/hosts/facts.ts reads them.
+. ./libraries.sh
 
 # Without %N, as in BusyBox, to the second.
 microseconds() {
@@ -33,6 +34,7 @@ inspect() {
   [ ! -r "$left" ] || [ -n "$(installed_settings)" ] || sed 's/^/setting /' "$left"
   runtime_facts
   package_facts
+  library_facts
   process
   listening_sockets | sed 's/^/port /'
   identify
@@ -74,7 +76,6 @@ probe_without_writing() {
   for each in /etc "$data"; do [ -w "$(nearest_folder "$each")" ] || echo "read-only $each"; done
   for each in /var/tmp $(release_folders); do [ -w "$(nearest_folder "$each")" ] || echo "read-only-release $each"; done
   getconf GNU_LIBC_VERSION 2>/dev/null | sed 's/^glibc/libc/'
-  ldconfig -p 2>/dev/null | awk '/=>/ {print "library", $1}'
   address_facts
   other_ports | sed 's/^/other-port /'
   [ "$run" = systemd ] || return 0

@@ -3,6 +3,7 @@
 . ./data-replacement.sh
 . ./dir-copy.sh
 . ./mounts.sh
+. ./packages.sh
 
 # The folder whose absence keeps the member from starting, if there is one, and the likely cause.
 lost_data() { if [ ! -e "$data_link" ] && readlink "$data_link"; then unmounted_fact; fi; }
@@ -10,6 +11,8 @@ lost_data() { if [ ! -e "$data_link" ] && readlink "$data_link"; then unmounted_
 run_action() {
   case $action in
     identify | process | lost_data | package_facts | installed_etcd | probe_peers | free_kilobytes) "$action" "$@" ;;
+    # Without the lock, which a service that the package manager starts would inherit.
+    install_packages) install_packages "$@" ;;
     starts_empty) ! would_start_empty || echo yes ;;
     lease | end_lease | copy_header | list_backups | send_backup | send_release) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;

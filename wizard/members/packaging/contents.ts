@@ -118,13 +118,17 @@ export const withoutTokenSupport = (files: readonly TarEntry[]): TarEntry[] =>
   files
     .filter((file) => !isTokenFile(file))
     .map((file) =>
-      file.path === sbomName ? { ...file, content: omitComponent(bytesAt(files, sbomName).toString(), tokenPackage) } : file,
+      file.path === sbomName
+        ? { ...file, content: omitComponent(bytesAt(files, sbomName).toString(), tokenPackage) }
+        : file,
     );
 
 /** What Node.js and the native modules among these files need, without the optional one. */
 export const nativeRequirements = (files: readonly TarEntry[]): LibraryRequirements =>
   combinedRequirements(
-    files.filter((file) => !isTokenFile(file)).flatMap(({ path, content }) =>
-      /\.node$|(^|\/)node$/.test(path) && content instanceof Uint8Array ? [content] : [],
-    ),
+    files
+      .filter((file) => !isTokenFile(file))
+      .flatMap(({ path, content }) =>
+        /\.node$|(^|\/)node$/.test(path) && content instanceof Uint8Array ? [content] : [],
+      ),
   );

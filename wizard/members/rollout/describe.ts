@@ -6,6 +6,7 @@ import type { MinorChange, RolloutStep } from '../runtime/driver.ts';
 import type { DeferredStep, Rollout } from './model.ts';
 
 export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: string, inProgress: string]>> = {
+  'install-packages': ['install', 'installing packages on'],
   'stage-release': ['upload and test release', 'uploading the release to'],
   'save-snapshot': ['save a snapshot', 'saving a snapshot of'],
   'save-raft-snapshot': ['save a Raft snapshot, by appending empty log entries', 'waiting for Raft snapshots of'],
@@ -31,6 +32,8 @@ export const stepTexts: Readonly<Record<RolloutStep['kind'], readonly [planned: 
 export function describeStep(step: RolloutStep): string {
   const [text] = stepTexts[step.kind];
   if (step.kind === 'upload') return `${text} ${pluralize(step.paths.length, 'file')} (${step.scope})`;
+  if (step.kind === 'install-packages')
+    return `${text} ${step.packages.map((name) => `the package ${name}`).join(' and ')}`;
   if (step.kind === 'stage-release') return `${text} ${formatRelease(step.to)}`;
   if (step.kind !== 'switch-release') return text;
   return step.from === undefined

@@ -23,6 +23,7 @@ import { recordRestoredData } from '../engine/restored-data.ts';
 import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.ts';
 import type { Workspace } from '../workspace.ts';
 import { progressText } from './describe.ts';
+import { isStaging } from './member-work.ts';
 import type { ObservedState, Rollout } from './model.ts';
 import { observeCluster } from './observe.ts';
 import { abandonDowngrade, cancelDowngrade, preparations } from './preparation.ts';
@@ -86,7 +87,7 @@ export class RolloutExecutor {
       signal.throwIfAborted();
       beginWork();
       // A release that fails its test leaves the hosts as they were.
-      if (phase[0]?.kind !== 'stage-release') await this.#begin();
+      if (!phase.every(isStaging)) await this.#begin();
       report.progress(progressText(phase));
       await this.#runPhase(phase).finally(dropConnections);
       this.done.push(...phase);

@@ -46,6 +46,15 @@ export function upload(
   return when(changes.length > 0, stepOf(member, scope, action));
 }
 
+/** Whether a step only readies a host for a release, so that its failure leaves the member as it was. */
+export const isStaging = ({ kind }: RolloutStep): boolean => kind === 'install-packages' || kind === 'stage-release';
+
+/** The step that installs the packages which the host lacks. */
+export function packageSteps(member: Pick<Candidate, 'name' | 'host'>, scope: ChangeScope): RolloutStep[] {
+  const packages = member.host.missingPackages ?? [];
+  return when(packages.length > 0, stepOf(member, scope, { kind: 'install-packages', packages }));
+}
+
 /** The steps that stage the member's release, and that switch to it. None if it has that release. */
 export function releaseSteps(
   member: Pick<Candidate, 'name' | 'host' | 'release'>,
@@ -164,7 +173,11 @@ export function planMemberWork(
 ): Work {
   // Members that the cluster does not list could start a second one.
   if (member.role === 'absent') return planWaiting(member, allowed);
-  return !member.host.isInstalled || member.host.isForeign || member.role === 'joining'
-    ? planInstallation(member, desired, allowed, foundsCluster)
-    : planUpdate(member, desired, allowed, foundsCluster);
+  const work =
+    !member.host.isInstalled || member.host.isForeign || member.role === 'joining'
+      ? planInstallation(member, desired, allowed, foundsCluster)
+      : planUpdate(member, desired, allowed, foundsCluster);
+  // Any other step may upload or start a release, but a revocation must not depend on a package manager.
+  const first = [...work.early, ...work.turn].find(({ scope }) => scope !== 'certificates');
+  return first === undefined ? work : { ...work, early: [...packageSteps(member, first.scope), ...work.early] };
 }

@@ -1,12 +1,22 @@
 // Decides the steps of a rollout from what is desired and what was observed. Pure.
 
 import type { ChangeScope, MemberFacts, RolloutStep } from '../runtime/driver.ts';
-import { type Candidate, defer, planMemberWork, releaseSteps, stepOf, upload, type Work } from './member-work.ts';
+import {
+  type Candidate,
+  defer,
+  packageSteps,
+  planMemberWork,
+  releaseSteps,
+  stepOf,
+  upload,
+  type Work,
+} from './member-work.ts';
 import type { DeferredStep, DesiredState, ObservedState, Rollout } from './model.ts';
 import { Quorum } from './quorum.ts';
 
 /** The order of phases within the `early` steps of the members' work, and within a `turn`. */
 const kindOrder: readonly RolloutStep['kind'][] = [
+  'install-packages',
   'stage-release',
   'switch-release',
   'upload',
@@ -37,7 +47,12 @@ export function planFileUpdate(members: readonly MemberFacts[], files: 'all' | '
         host.changes.filter(({ scope }) => scope === files),
       );
     const { stage, switchTo } = releaseSteps({ name, host, release }, 'membership');
-    return [...stage, ...switchTo, ...upload({ name, host }, 'membership', host.changes)];
+    return [
+      ...packageSteps({ name, host }, 'membership'),
+      ...stage,
+      ...switchTo,
+      ...upload({ name, host }, 'membership', host.changes),
+    ];
   });
   return toPhases(steps);
 }

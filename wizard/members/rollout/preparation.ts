@@ -18,6 +18,7 @@ import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../client/snap
 import { checksV2Store, minorOf, type Preparation } from '../engine/etcd-upgrades.ts';
 import type { MinorChange, RolloutDriver, RolloutStep } from '../runtime/driver.ts';
 import type { Workspace } from '../workspace.ts';
+import { isStaging } from './member-work.ts';
 import type { Rollout } from './model.ts';
 
 /** etcd's leader decides the cluster version every 4 s, and each member then migrates its storage within 4 s. */
@@ -29,8 +30,8 @@ const pollMs = 250;
  * tested first, and revocations do not wait. Pure.
  */
 export function withPreparations({ phases }: Rollout, change: MinorChange): Rollout['phases'] {
-  const isHarmless = ({ kind, scope }: RolloutStep): boolean =>
-    kind === 'stage-release' || (kind === 'upload' && scope === 'certificates');
+  const isHarmless = (step: RolloutStep): boolean =>
+    isStaging(step) || (step.kind === 'upload' && step.scope === 'certificates');
   const at = phases.findIndex((phase) => !phase.every(isHarmless));
   const preparations = change.preparations.map((kind) =>
     change.members.map((member): RolloutStep => ({ kind, member, scope: 'version', version: change.to })),

@@ -94,6 +94,8 @@ export interface HostState {
   readonly changes: readonly FileChange[];
   /** What differs within the files that an installed member starts with. */
   readonly settingChanges?: readonly SettingChange[];
+  /** The packages of its system that the host lacks for the wanted releases. */
+  readonly missingPackages?: readonly string[];
   readonly obstacles?: readonly HostObstacle[];
   readonly release: ReleaseName | undefined;
   /** The scopes of the changes that take effect when the member next starts. */
@@ -125,6 +127,7 @@ export interface MemberFacts {
 
 /** What a driver does to one member. */
 export type HostAction =
+  | { readonly kind: 'install-packages'; readonly packages: readonly string[] }
   | { readonly kind: 'stage-release'; readonly to: ReleaseName }
   | {
       readonly kind: 'switch-release';

@@ -4,11 +4,13 @@ import assert from 'node:assert';
 import { join } from 'node:path';
 import type { ReleaseOptions } from '../../members/packaging/release.ts';
 import { RolloutExecutor } from '../../members/rollout/executor.ts';
+import { isStaging } from '../../members/rollout/member-work.ts';
 import { offlineObservation } from '../../members/rollout/observe.ts';
 import { planFileUpdate } from '../../members/rollout/planner.ts';
 import { compareLogs } from '../../members/rollout/recovery/model.ts';
 import type {
   ChangeScope,
+  HostStep,
   MemberFacts,
   RolloutAction,
   RolloutDriver,
@@ -83,11 +85,9 @@ export class MemberSteps {
    * them.
    */
   async check(names: readonly string[]): Promise<void> {
-    const staging = planFileUpdate(this.#factsOf(names), 'all')
-      .flat()
-      .filter((step) => step.kind === 'stage-release');
+    const staging = planFileUpdate(this.#factsOf(names), 'all').filter((phase) => phase.every(isStaging));
     await this.#driver.preflight({ names, started: names, joining: names, versions: [], prepares: 'none' });
-    await this.#driver.perform(staging);
+    for (const phase of staging) await this.#driver.perform(phase as readonly HostStep[]);
   }
 
   async updateFiles(names: readonly string[], files: 'all' | 'certificates'): Promise<void> {

@@ -25,7 +25,6 @@ state inactive
 port 0100007F:0016
 port 00000000000000000000000001000000:0CEA
 libc 2.36
-library libc.so.6
 `;
 
 const asked = { from: 1000, to: 1200 };
@@ -44,6 +43,7 @@ interface Setup {
   readonly tools?: Partial<Release>;
   readonly isAdopted?: boolean;
   readonly isFirstDeployment?: boolean;
+  readonly isInstaller?: boolean;
   readonly restored?: { readonly storageVersion: string };
 }
 
@@ -106,8 +106,9 @@ function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const { aheadMs } = input.probe;
   const needsSsh = isAdopted || restored !== undefined || own.ssh !== undefined || aheadMs > 0;
   const added = `behind ${-aheadMs / 1000}\nrunning ${running ?? ''}\n`;
-  if (!needsSsh) assert.deepStrictEqual(installerVerdict(input, report + added), verdict);
-  return verdict;
+  if (!needsSsh)
+    assert.deepStrictEqual(installerVerdict({ ...input, installsPackages: true }, report + added), verdict);
+  return setup.isInstaller ? installerVerdict(input, report + added) : verdict;
 }
 
 const check = (lines: string, setup?: Setup): string => judgeHost(lines, setup).errors.join('\n');
@@ -146,12 +147,26 @@ test(refuses, 'another processor', 'architecture aarch64\n', /processor is aarch
 test(refuses, 'a port in use', 'other-port 2379\n', /^port 2379 is in use by another program; [^\n]*$/);
 test(refuses, 'missing commands', 'missing tar\nmissing gzip\n', /commands are missing: tar, gzip/);
 test(refuses, 'an old glibc', 'libc 2.17\n', /has glibc 2\.17, and the release needs 2\.28/);
-test(refuses, 'a missing library', '', /library libatomic\.so\.1 is missing/, { libraries: ['libatomic.so.1'] });
+const lacksAtomic = 'lacks-library libatomic.so.1\n';
+const needy: Setup = { libraries: ['libatomic.so.1'] };
+test(refuses, 'a missing library', lacksAtomic, /libatomic\.so\.1 is missing; .*libatomic1 on Debian[^;]*$/, needy);
+test(passes, 'a missing library that the release does not need', lacksAtomic);
+for (const [manager, name] of Object.entries({
+  'apt-get': 'libatomic1',
+  dnf: 'libatomic',
+  yum: 'libatomic',
+  zypper: 'libatomic1',
+})) {
+  const lines = `${lacksAtomic}package-manager ${manager}\n`;
+  const hint = new RegExp(`^the library \\S+ is missing; on that host, as root: ${manager} install ${name}$`);
+  test(passes, `a library that ${manager} can install`, lines, needy);
+  test(refuses, `an installer without a library of ${manager}`, lines, hint, { ...needy, isInstaller: true });
+}
 const needyTools: Setup = { tools: { requirements: { libraries: ['libatomic.so.1'], glibcMinor: 28 } } };
-test(refuses, 'a library that only backups need', '', /libatomic\.so\.1 is missing/, needyTools);
+test(refuses, 'a library that only backups need', lacksAtomic, /libatomic\.so\.1 is missing/, needyTools);
 const newerTools: Setup = { tools: { requirements: { libraries: [], glibcMinor: 38 } } };
 test(refuses, 'a glibc that is too old only for backups', '', /needs 2\.38; .*upkeep\.onHosts=false/, newerTools);
-test(passes, 'tools that the host has', 'tools-release /opt/quorate-tools/new\n', needyTools);
+test(passes, 'tools that the host has', `${lacksAtomic}tools-release /opt/quorate-tools/new\n`, needyTools);
 test(refuses, 'tools for another processor', '', /portal is for aarch64/, { tools: { architecture: 'aarch64' } });
 test(refuses, 'a read-only /opt', 'read-only-release /opt\n', /\/opt is on a read-only file system/);
 test(refuses, 'a link as the data folder', 'data-link /mnt/a\n', /symbolic link to \/mnt\/a; set dataDir/);

@@ -39,6 +39,10 @@ export interface HostFacts {
   readonly hasFailed: boolean;
   /** The host's processor, as `uname -m` prints it: `x86_64`. */
   readonly architecture: string;
+  /** Those of the libraries in libraries.ts that programs can't load there. */
+  readonly missingLibraries: readonly string[];
+  /** Its command, if it is a known one: `apt-get`. */
+  readonly packageManager: string | undefined;
   /** Whether a unit or pod with the member's name is running, even if it belongs to another installation. */
   readonly runs: boolean;
   /** The entries of the member's data folder, excluding archived data and what Debian's etcd package created. */
@@ -132,6 +136,8 @@ export function parseHostFacts(text: string): HostFacts {
     crashes: number('crashes') ?? 0,
     hasFailed: one('unit-state') === 'failed',
     architecture: one('architecture') ?? '',
+    missingLibraries: all('lacks-library'),
+    packageManager: one('package-manager'),
     runs: ['active', 'activating', 'reloading'].includes(one('state') ?? ''),
     data: all('data'),
     unmountedDisk: one('unmounted'),

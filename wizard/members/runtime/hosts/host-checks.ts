@@ -60,7 +60,7 @@ function moveHint({ member, facts: { runs, runsAt } }: HostCheckInput): string |
 function violationsOf(check: HostCheckInput, severity: HostRequirement['severity']): HostRequirement[] {
   const { facts, isAdopted, restored } = check;
   const data = restored ?? (isAdopted && facts.foreign?.version !== undefined ? 'foreign' : 'own');
-  const requirements = hostRequirements({ ...check, data, moveHint: moveHint(check) });
+  const requirements = hostRequirements({ ...check, data, installsPackages: true, moveHint: moveHint(check) });
   return findViolations(requirements, reportOf(check)).filter((each) => each.severity === severity);
 }
 

@@ -23,6 +23,7 @@ type ScriptAction =
   | 'process'
   | 'log'
   | 'record'
+  | 'install_packages'
   | 'upload_release'
   | 'test_release'
   | 'switch_release'
@@ -69,7 +70,7 @@ type ScriptAction =
   | 'remove_data'
   | 'start_alone';
 
-/** Uploads may take long on a slow link. */
+/** Uploads and the downloads of a package manager may take long on a slow link. */
 const uploadTimeoutMs = 30 * 60_000;
 
 /** Runs the actions of the host script on the host of one member. */
@@ -93,8 +94,8 @@ export class Host {
    * @throws {@link WizardError} `host-failed` if the action or the connection fails.
    */
   run(action: ScriptAction, args: readonly string[] = [], input?: RunOptions['input']): Promise<string> {
-    const isUpload = input !== undefined && action !== 'record';
-    const options = { signal: this.#signal, input: input ?? [], ...(isUpload && { timeoutMs: uploadTimeoutMs }) };
+    const isSlow = action === 'install_packages' || (input !== undefined && action !== 'record');
+    const options = { signal: this.#signal, input: input ?? [], ...(isSlow && { timeoutMs: uploadTimeoutMs }) };
     return this.connection.run(this.#script, [...this.#args, action, ...args], options);
   }
 

@@ -17,6 +17,7 @@ import { fileChanges } from './changes.ts';
 import { type Conflict, detectConflicts, type InspectedHost, throwConflicts } from './conflicts.ts';
 import { type HostFacts, runsForeignEtcd } from './facts.ts';
 import { Host, type HostContext } from './host.ts';
+import { missingPackages } from './libraries.ts';
 import type { HostWithFacts } from './preflight.ts';
 import { ReleaseResolver } from './releases.ts';
 import { type FileContents, hostFiles, plannedHostFiles } from './tree.ts';
@@ -120,8 +121,8 @@ async function compareHost({ host, facts }: HostWithFacts, goal: Goal): Promise<
   const tools = installsRelease && needsTools(context, files) ? await releases.forTools({ host, facts }) : undefined;
   const toolsRelease = tools?.id === facts.toolsRelease ? undefined : tools;
   const target = { host, member, facts, files, toolsRelease, present };
-  const state = stateOf(target, goal);
   const release = installsRelease ? await releases.forMember({ host, facts }) : undefined;
+  const state = { ...stateOf(target, goal), missingPackages: missingPackages(facts, [release, tools]) };
   const hasRestoredData = usesRestored && (await pathExists(join(context.dir, restoredFolder, member.name)));
   return { ...target, state, release, programs: [release ?? [], tools ?? []].flat(), hasRestoredData };
 }

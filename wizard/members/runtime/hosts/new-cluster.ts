@@ -5,6 +5,7 @@ import type { ReleaseOptions } from '../../packaging/release.ts';
 import { connectAllOrThrow } from '../ssh/connect.ts';
 import { Host, type HostContext } from './host.ts';
 import { checkHost, type HostCheckInput, hostWarnings } from './host-checks.ts';
+import { missingPackages } from './libraries.ts';
 import { checkNetwork, probeHost, throwFindings } from './preflight.ts';
 import { ReleaseResolver } from './releases.ts';
 
@@ -72,4 +73,7 @@ export async function preflightNewCluster(context: HostContext, options: Release
   ]);
   await refuseFlawedEtcdOnHosts(context, checks);
   for (const warning of checks.flatMap(hostWarnings)) report.warnOnce(warning);
+  for (const { host, facts, release, tools } of checks)
+    for (const name of missingPackages(facts, [release, tools]))
+      report.sayOnce(`${label(host)}: the package ${name} will be installed, because Node.js needs it`);
 }

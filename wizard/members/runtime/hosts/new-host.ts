@@ -11,12 +11,13 @@ import { detectConflicts, rejectConflicts } from './conflicts.ts';
 import type { HostFacts } from './facts.ts';
 import { Host, type HostContext } from './host.ts';
 import { checkHost, startFactsOf } from './host-checks.ts';
+import { installPackages, missingPackages } from './libraries.ts';
 import { checkNetwork, probeHost, throwFindings } from './preflight.ts';
 import { ReleaseResolver } from './releases.ts';
 
 /**
  * Checks the host of a member that is to be added or replaced, before the cluster changes. If a former member of this
- * cluster is installed there, it is uninstalled and its data is kept.
+ * cluster is installed there, it is uninstalled and its data is kept. Packages that the release needs are installed.
  * @throws {@link WizardError} `host-failed` if the host is unreachable, or `host-unfit` if a check fails.
  */
 export async function prepareNewHost(context: HostContext, member: Member, options: ReleaseOptions): Promise<void> {
@@ -65,6 +66,8 @@ export async function prepareNewHost(context: HostContext, member: Member, optio
   const running = peers.flatMap((peer) => (peer.facts.runs ? peer.host.member : []));
   const start = startFactsOf({ ...check, getsPlan: true, isRestored: false });
   requireStartable(context, await checkStarts(context, [start], running, 'upgrades'));
+  // The package manager may fail, so it must not wait until the cluster has changed.
+  await installPackages(context, { host, facts }, missingPackages(facts, [release, tools]));
 }
 
 /**

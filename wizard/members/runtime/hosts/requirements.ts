@@ -32,6 +32,7 @@ import {
   startsWith,
   warnIf,
 } from './conditions.ts';
+import { libraryRequirements } from './libraries.ts';
 import { noOlderNode, type ReleaseUse, reportKeys } from './node-requirements.ts';
 import { runRequirements } from './run-requirements.ts';
 import { flawedEtcdRequirements, type VersionGoal, versionRequirements } from './version-requirements.ts';
@@ -46,6 +47,8 @@ export interface HostGoal extends VersionGoal {
   readonly isNewCluster?: boolean;
   /** Set over SSH if DIR has deployed no member yet. */
   readonly isFirstDeployment?: boolean;
+  /** Set over SSH. Installers are also for hosts without a repository, and install no packages. */
+  readonly installsPackages?: boolean;
   /** A hint to show if the host lacks the member's address because `ssh` still leads to the member's old server. */
   readonly moveHint?: string | undefined;
   /** Says where a page of the manual is, for hints. The default is its path on this machine. */
@@ -117,13 +120,7 @@ function releaseRequirements(goal: HostGoal, use: ReleaseUse, release: Release |
   const systemHint = use === 'tools' ? `${withoutToolsHint}; ${manualHint(goal)}` : manualHint(goal);
   const ofSystem = [
     refuseIf([below('libc', glibc)], `it has glibc {libc}, and ${subject} needs ${glibc}`, systemHint),
-    ...requirements.libraries.map((name) =>
-      refuseIf(
-        [has('library'), not(equals('library', name))],
-        `the library ${name} is missing`,
-        `install it; ${systemHint}`,
-      ),
-    ),
+    ...requirements.libraries.flatMap((name) => libraryRequirements(name, goal.installsPackages === true)),
     refuseIf(
       [has('read-only-release')],
       '{read-only-release} is on a read-only file system',

@@ -13,6 +13,7 @@ import { type HostLayout, unitFolder } from '../host-layout.ts';
 import { prepareFirstStarts } from './first-start.ts';
 import { type HostContext, packFiles } from './host.ts';
 import type { DeployTarget } from './inspection.ts';
+import { installPackages } from './libraries.ts';
 
 interface Task {
   readonly step: HostStep;
@@ -84,9 +85,12 @@ async function takeOver(layout: HostLayout, target: DeployTarget): Promise<void>
   );
 }
 
-async function perform({ dir, layout }: HostContext, { step, target }: Task): Promise<unknown> {
+async function perform(context: HostContext, { step, target }: Task): Promise<unknown> {
+  const { dir, layout } = context;
   const { host, member, facts } = target;
   switch (step.kind) {
+    case 'install-packages':
+      return installPackages(context, target, step.packages);
     case 'upload':
       return upload(layout, target, step.paths, step.restartFor);
     case 'switch-release':

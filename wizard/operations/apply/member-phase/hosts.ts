@@ -36,6 +36,19 @@ function awaitedBy({ deferred, facts, observed }: PlannedRollout, kind: RolloutS
   return observed.flatMap(({ name, role, isServing }) => (role === 'voter' && !isServing ? name : []));
 }
 
+function listPackages(steps: readonly RolloutStep[]): Change[] {
+  const needs = steps.flatMap((step) =>
+    step.kind === 'install-packages' ? step.packages.map((name) => ({ name, member: step.member })) : [],
+  );
+  return [...Map.groupBy(needs, ({ name }) => name)].flatMap(([name, hosts]) =>
+    changeOfMembers(
+      hosts.map(({ member }) => member),
+      `package ${name}`,
+      (names) => `is installed on ${names}`,
+    ),
+  );
+}
+
 /** How DIR differs from the plan, and from its record of the hosts. */
 interface DirState {
   readonly steps: readonly ApplyStep[];
@@ -131,6 +144,7 @@ async function previewRollout(
         `use the newer version, or run ${command('apply --allow-downgrade')}`,
       ),
     ),
+    ...listPackages(steps),
     ...listUploads(rollout.facts.flatMap((facts) => uploadsTo(workspace, facts, ofDir, byHand))),
     ...byHand.changes,
     ...staleProcesses(workspace, live, [...membersWith(steps, 'restart'), ...membersWith(steps, 'take-over')]),
