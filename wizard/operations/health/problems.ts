@@ -28,13 +28,15 @@ import { versionProblems } from './versions.ts';
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
   const { dir, rotation, examination = [] } = health;
   const files = ifReadable(health.files);
+  const running =
+    ifReadable(health.cluster)?.report.members.flatMap(({ quorateVersion }) => quorateVersion ?? []) ?? [];
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
     ...versionProblems(health),
     ...pendingEditProblems(health),
     ...editProblems(health),
-    ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
+    ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health), running)),
     ...hostProblems(health),
     ...accessProblems(health),
     ...revocationProblems(health),

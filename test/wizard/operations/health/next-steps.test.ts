@@ -1,9 +1,11 @@
 import test from 'ava';
+import type { ApplyStep } from '../../../../wizard/artifacts/apply.ts';
 import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.ts';
 import type { ClusterHealth, Health } from '../../../../wizard/operations/health/health.ts';
 import { findProblems } from '../../../../wizard/operations/health/problems.ts';
 import type { MemberReport } from '../../../../wizard/operations/health/report.ts';
 import { suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
+import { version } from '../../../../wizard/version.ts';
 import { samplePlan } from '../../../support/plans.ts';
 
 // States of clusters on servers, which problem-cases.ts can't cause.
@@ -139,3 +141,16 @@ for (const [run, isDeployed, nodeVersion, expected] of runtimes)
     t.regex(found.map(({ code, hint }) => `${code} ${hint}`).join(), expected);
     t.true(found.every(({ severity, advisory }) => severity === 'info' || advisory));
   });
+
+test('files that a newer Quorate rewrites get one warning until the members are upgraded', (t) => {
+  const stepFor = (path: string, because: string) =>
+    ({ action: because ? 'replace' : 'create', because, artifact: { kind: 'text', path } }) as unknown as ApplyStep;
+  const steps = [stepFor('a', 'differs'), stepFor('b', 'differs'), stepFor('c', '')];
+  const files = { steps, move: undefined, startedBeforeMove: false };
+  const warnings = (quorateVersion: string): string[] =>
+    findProblems({ ...settled, files, cluster: clusterWith({ quorateVersion }) }, new Date())
+      .map(({ what }) => what)
+      .sort();
+  t.deepEqual(warnings('0.9.0'), [`members run Quorate 0.9.0, and ${version()} rewrites 2 files`, 'missing']);
+  t.deepEqual(warnings(version()), ['differs', 'differs', 'missing']);
+});
