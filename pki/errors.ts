@@ -12,6 +12,7 @@ export type PkiErrorCode =
   | 'authority-waiting'
   | 'authority-refused'
   | 'ledger-damaged'
+  | 'system-unsupported'
   | 'serial-reused'
   | 'passphrase-needed'
   | 'passphrase-wrong'

@@ -89,6 +89,7 @@ export {
   writeNewFile,
 } from './files/write-files.ts';
 export { refuseCompromisedKey } from './ledger/compromised-keys.ts';
+export { loadLedgerEngine } from './ledger/engine.ts';
 export {
   type CertificateState,
   certificateStates,

@@ -5,6 +5,7 @@ import type { Database, Key, RootDatabase } from 'lmdb';
 import { PkiError } from '../errors.ts';
 import { fileIdOf, readByteRange, realPath, sizeOf } from '../files/read-files.ts';
 import { appendZeros, checkFreeSpace, privateMode, writeNewFile } from '../files/write-files.ts';
+import { loadLedgerEngine } from './engine.ts';
 import { ledgerDamagedError } from './entry.ts';
 import { findWriteObstacle, withPrivateCopy } from './read-only.ts';
 import { FileSpace, maxPagesPerCertificate, withLedgerErrors } from './room.ts';
@@ -111,12 +112,12 @@ async function openShared(givenPath: string, create: boolean): Promise<LedgerTab
 const beginningBytes = 512 * 1024;
 
 async function openFile(path: string, create: boolean): Promise<LedgerTables> {
+  const { open } = await loadLedgerEngine();
   const begins = create && ((await sizeOf(path)) ?? 0) === 0;
   if (begins) await checkFreeSpace(path, beginningBytes);
   const short = begins ? 0 : await missingBytes(path);
   if (short > 0) await appendZeros(path, short);
   await createLockFile(path);
-  const { open } = await import('lmdb');
   const root = await withLedgerErrors('open', path, async () =>
     open({
       path,

@@ -1,3 +1,4 @@
+import { loadLedgerEngine } from '#pki';
 import { warnOfOrphans } from '../../operations/apply/up.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { ExitCode, WizardError } from '../../util/errors/errors.ts';
@@ -26,6 +27,7 @@ export async function initCommand(context: Context, options: Options<'init'>): P
   const hasAnswers = file === undefined && Object.keys(answersFromOptions(given)).length > 0;
   const asks = interactive && !yes;
   refuseMixtures(given, asks);
+  await loadLedgerEngine();
   for (const warning of describeReplacedAssignments(given)) context.report.warn(warning);
   const applied = await findPlan(context);
   const writesNewFiles = given.filesOnly === true && applied === undefined;
