@@ -5,11 +5,10 @@ const kibibyte = 1024;
 const mebibyte = 1024 ** 2;
 
 /**
- * Maximum number of concurrent calls per connection, not counting its open streams. Go clients send all calls on one
- * connection, and queue the calls above this limit. It also limits the running handlers of streams that were reset
- * (CVE-2023-44487).
+ * How many unary calls of a connection run at once; further ones wait. It also limits the handlers that outlive their
+ * streams.
  */
-export const maxCallsPerConnection = 4096;
+export const maxRunningCalls = 4096;
 
 export interface StreamLimits {
   readonly perConnection: number;
@@ -20,6 +19,29 @@ export interface StreamLimits {
 
 /** Some clients, such as jetcd, open a stream for each watch. Each stream takes about 17 KB. */
 export const streamLimits: StreamLimits = { perConnection: 32_768, perMember: 65_536, alwaysAllowed: 100 };
+
+/**
+ * HTTP/2's concurrency limit, above which a client queues its calls. Streams can't fill it, or queued calls would wait
+ * forever.
+ *
+ * It has to be far above what clients use, so it can't serve as backpressure. Node counts a cancelled stream until the
+ * next turn of the event loop, while the client reuses its place at once. At the limit, Node then resets the new stream
+ * with ENHANCE_YOUR_CALM, and ends the connection after 100 such resets in a row.
+ */
+const maxConcurrentStreams = streamLimits.perConnection + maxRunningCalls;
+
+/** For open calls other than streams: unfinished, waiting, running, or with an unread response. */
+export const callLimits: StreamLimits = {
+  perConnection: maxConcurrentStreams,
+  perMember: 65_536,
+  alwaysAllowed: maxRunningCalls,
+};
+
+/** Streams leave one call of --max-concurrent-streams free. */
+export const streamLimitsBelow = (maxStreams: number, limits: StreamLimits = streamLimits): StreamLimits => ({
+  ...limits,
+  perConnection: Math.min(limits.perConnection, Math.max(1, maxStreams - 1)),
+});
 
 /** The limit for the gateway's streams. Its other calls have a separate limit of the same size. */
 export const maxGatewayCalls = 4096;
@@ -41,7 +63,7 @@ const resetOptions = { streamResetBurst: 100_000, streamResetRate: 100_000 };
  */
 export const sessionOptions = (maxStreams: number): ServerOptions & { readonly settings: Settings } => ({
   settings: {
-    maxConcurrentStreams: Math.min(maxStreams, maxCallsPerConnection),
+    maxConcurrentStreams: Math.min(maxStreams, maxConcurrentStreams),
     // Lets a request of 1.5 MiB arrive in six round trips instead of 24. Also the amount that a client stream may leave
     // unread.
     initialWindowSize: 256 * kibibyte,
@@ -50,7 +72,7 @@ export const sessionOptions = (maxStreams: number): ServerOptions & { readonly s
   // In MB. Above this limit, Node resets new streams, and ends the connection after 100 resets. Node counts a watch
   // event once for each stream, although the streams share its memory. So this limit is set high, and
   // `unreadResponseLimits` apply instead.
-  maxSessionMemory: 4 * (maxCallsPerConnection + streamLimits.perConnection),
+  maxSessionMemory: 4 * maxConcurrentStreams,
   ...resetOptions,
 });
 

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as delay, setImmediate as nextTurn } from 'node:timers/promises';
 import type { etcdserverpb } from '../../cluster/wire/generated/messages.js';
 import { kvMethods, watchMethods } from '../../cluster/wire/services.ts';
 import { type Client, encode, type Outcome, outcomeOf } from './client.ts';
@@ -24,6 +24,23 @@ export async function inBatches<Result>(
   for (let first = 0; first < count; first += size)
     results.push(...(await atOnce(Math.min(size, count - first), (n) => work(first + n))));
   return results;
+}
+
+/** Starts calls without waiting for their results, but never more at once than the 5,000 frames that Node's client queues. */
+export async function startInBatches<Result>(
+  { session }: Client,
+  count: number,
+  start: () => Result,
+): Promise<Awaited<Result>[]> {
+  const started: Result[] = [];
+  while (started.length < count) {
+    started.push(...times(Math.min(2000, count - started.length), start));
+    await nextTurn();
+    await new Promise((resolve) => session.ping(resolve));
+    // Leaves the callback of Node's HTTP/2 client.
+    await nextTurn();
+  }
+  return Promise.all(started);
 }
 
 /** Starts all calls at once, with `perConnection` of them on each connection. */

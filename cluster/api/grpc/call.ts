@@ -11,15 +11,6 @@ import type { Connection } from './connection.ts';
 const withTrailers = { waitForTrailers: true };
 const withoutMore = { endStream: true };
 
-// All calls share this listener, to avoid a closure per call. `this` is the stream.
-function sendOk(this: ServerHttp2Stream): void {
-  sendTrailers(this, okTrailers);
-}
-
-function sendTrailers(stream: ServerHttp2Stream, trailers: OutgoingHttpHeaders): void {
-  if (!stream.destroyed && !stream.closed) stream.sendTrailers(trailers);
-}
-
 /** RFC 9113 8.1: asks the client to stop sending the rest of its request, after a complete response. */
 function stopSending(stream: ServerHttp2Stream): void {
   if (stream.readableEnded || stream.destroyed) return;
@@ -52,6 +43,8 @@ export class GrpcCall extends ServerCall {
   readonly #stream: ServerHttp2Stream;
   readonly #headers: IncomingHttpHeaders;
   readonly #connection: Connection;
+  /** The number of responses that wait for the response headers to be submitted. */
+  #delayedWrites = 0;
 
   constructor(stream: ServerHttp2Stream, headers: IncomingHttpHeaders, connection: Connection) {
     super(stream);
@@ -88,38 +81,71 @@ export class GrpcCall extends ServerCall {
   answer(frame: Buffer | EncodedChunks): void {
     this.offer(frame.length);
     if (!this.settle(grpcCodes.OK)) return;
-    this.#stream.on('wantTrailers', sendOk);
-    this.#stream.respond(responseHeaders, withTrailers);
-    if (frame.length <= responseChunkBytes) this.#stream.end(frame instanceof EncodedChunks ? frame.whole() : frame);
-    else
-      writeInSlices(this.#stream, frame instanceof EncodedChunks ? frame.takeFrame() : [frame], (bytes) =>
-        this.release(bytes),
-      );
+    const stream = this.#stream;
+    this.#paced(() => {
+      stream.on('wantTrailers', () => this.#paced(() => stream.sendTrailers(okTrailers)));
+      stream.respond(responseHeaders, withTrailers);
+      if (frame.length <= responseChunkBytes) stream.end(frame instanceof EncodedChunks ? frame.whole() : frame);
+      else writeInSlices(stream, frame instanceof EncodedChunks ? frame.takeFrame() : [frame], (n) => this.release(n));
+    });
   }
 
   write(frame: Buffer): Promise<unknown> | undefined {
     if (this.over) return undefined;
-    if (!this.#stream.headersSent) this.#stream.respond(responseHeaders, withTrailers);
+    if (this.#delayedWrites > 0) return this.#writeLater(frame);
+    if (!this.#stream.headersSent) {
+      if (this.#connection.pacer.isFull) return this.#writeLater(frame);
+      this.#paced(() => this.#stream.respond(responseHeaders, withTrailers));
+    }
     return this.#stream.write(frame) ? undefined : this.room(frame.length);
+  }
+
+  #writeLater(frame: Buffer): Promise<unknown> {
+    const stream = this.#stream;
+    const { promise, resolve } = Promise.withResolvers();
+    // The caller may not await the promise, so prevent an unhandled rejection.
+    promise.catch(() => {});
+    this.#delayedWrites += 1;
+    this.unread.hold(frame.length, 'stream');
+    this.#connection.pacer.submit(() => {
+      if (!this.isClosed && !stream.headersSent) stream.respond(responseHeaders, withTrailers);
+      resolve(this.isClosed || stream.write(frame) ? undefined : this.room(frame.length));
+      this.#delayedWrites -= 1;
+      this.unread.release(frame.length, 'stream');
+    });
+    return promise;
   }
 
   /** Sends the status, without waiting for the rest of the request. */
   end(status?: Status, extra?: OutgoingHttpHeaders): void {
     if (!this.settle(status?.code ?? grpcCodes.OK)) return;
     if (status !== undefined) this.#connection.logRefusal(status, this.path);
-    const stream = this.#stream;
     const trailers = { ...(status === undefined ? okTrailers : trailersOf(status)), ...extra };
+    this.#paced(() => this.#finish(trailers));
+  }
+
+  #finish(trailers: OutgoingHttpHeaders): void {
+    const stream = this.#stream;
     if (!stream.headersSent) {
       stream.respond({ ...responseHeaders, ...trailers }, withoutMore);
       discardRequest(stream);
       return;
     }
-    stream.on('wantTrailers', () => {
-      sendTrailers(stream, trailers);
-      // Deferred, because a reset in the same turn would replace the trailers.
-      setImmediate(stopSending, stream);
-    });
+    stream.on('wantTrailers', () =>
+      this.#paced(() => {
+        stream.sendTrailers(trailers);
+        // Deferred, because a reset in the same turn would replace the trailers.
+        setImmediate(stopSending, stream);
+      }),
+    );
     stream.end();
+  }
+
+  /** Submits headers or trailers when the connection has room for them, unless the stream has closed by then. */
+  #paced(send: () => void): void {
+    this.#connection.pacer.submit(() => {
+      if (!this.isClosed) send();
+    });
   }
 
   protected metadata(key: string): string | undefined {
@@ -155,7 +181,7 @@ function writeInSlices(stream: Writable, pieces: Iterable<Buffer>, onGone: (byte
 function* slicesOf(pieces: Iterable<Buffer>): Generator<Buffer, undefined> {
   let [small, bytes]: [Buffer[], number] = [[], 0];
   for (const piece of pieces) {
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const part = piece.subarray(at, at + responseChunkBytes - bytes);
       small.push(part);
       bytes += part.length;

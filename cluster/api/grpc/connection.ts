@@ -3,13 +3,15 @@ import type { Socket } from 'node:net';
 import { remoteHostPort } from '../../address.ts';
 import type { RateLimitedLog } from '../../logger.ts';
 import { type ClientCertificate, verifiedClientCertificate } from '../context.ts';
+import { CallQueue } from '../flow/call-queue.ts';
+import { HeaderPacer } from '../flow/header-pacer.ts';
 import { OpenStreams, type StreamBudget } from '../flow/open-streams.ts';
 import { logRefusal } from '../flow/refusals.ts';
 import { type Rate, TokenBucket } from '../flow/token-bucket.ts';
 import type { PartialRequestCounter, UnfinishedRequests } from '../flow/unfinished-requests.ts';
 import type { UnreadResponseBudget, UnreadResponses } from '../flow/unread-responses.ts';
 import type { Status } from '../grpc-headers.ts';
-import { cancellationLimit, connectionWindowBytes, maxCallsPerConnection } from '../limits.ts';
+import { cancellationLimit, connectionWindowBytes, maxRunningCalls } from '../limits.ts';
 import { isDisconnected, TerminationDetector } from './termination.ts';
 
 /** A long-running call that the server can abort. */
@@ -21,11 +23,25 @@ interface LastingCall {
 /** The error codes of a socket whose client has disconnected abruptly. */
 const hangUpCodes = new Set(['ECONNRESET', 'EPIPE']);
 
+/** The limits behind nghttp2's errors, by error number. Their own messages name none. */
+const exceededLimits: ReadonlyMap<number | undefined, string> = new Map([
+  // NGHTTP2_ERR_CALLBACK_FAILURE: "The user callback function failed"
+  [-902, 'over 100 calls in a row exceeded the limit of concurrent calls, which counts those just cancelled'],
+  // NGHTTP2_ERR_FLOODED
+  [-904, 'over 1,000 pings and settings, or over 5,000 frames in all, were waiting to be answered or sent'],
+]);
+
+function describeSessionError({ code, errno, message }: NodeJS.ErrnoException): string {
+  if (code === 'ERR_HTTP2_TOO_MANY_INVALID_FRAMES') return 'the client sent over 1,000 invalid HTTP/2 frames';
+  return exceededLimits.get(errno) ?? message;
+}
+
 /** What all connections of a member share. */
 interface ConnectionParts {
   readonly held: UnreadResponseBudget;
   readonly received: UnfinishedRequests;
   readonly streams: StreamBudget;
+  readonly calls: StreamBudget;
   readonly log: RateLimitedLog;
   readonly cancellationRate?: Rate | undefined;
 }
@@ -35,6 +51,10 @@ export class Connection {
   readonly unread: UnreadResponses;
   readonly received: PartialRequestCounter;
   readonly streams: OpenStreams;
+  /** The open calls that are not streams. */
+  readonly calls: OpenStreams;
+  readonly queue = new CallQueue(maxRunningCalls);
+  readonly pacer: HeaderPacer;
   /** Resolves when the connection has ended. */
   readonly closed: Promise<void>;
   readonly #session: ServerHttp2Session;
@@ -51,7 +71,7 @@ export class Connection {
   constructor(
     session: ServerHttp2Session,
     socket: Socket,
-    { held, received, streams, log, cancellationRate = cancellationLimit }: ConnectionParts,
+    { held, received, streams, calls, log, cancellationRate = cancellationLimit }: ConnectionParts,
   ) {
     this.#log = log;
     this.#cancellations = new TokenBucket(cancellationRate);
@@ -59,15 +79,15 @@ export class Connection {
     this.#socket = socket;
     this.#termination = new TerminationDetector(session, socket);
     this.received = received.share();
-    this.streams = new OpenStreams(streams, (maxConcurrentStreams) => {
-      if (!session.destroyed) session.settings({ maxConcurrentStreams });
-    });
+    this.streams = new OpenStreams(streams);
+    this.calls = new OpenStreams(calls);
+    this.pacer = new HeaderPacer(session);
     this.remote = remoteHostPort(socket);
     this.unread = held.forConnection(this.remote, () => this.destroy());
     this.closed = new Promise((resolve) => session.once('close', resolve));
     session.once('close', () => this.unread.close());
-    session.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
-      if (!hangUpCodes.has(code)) this.#logClosed(message);
+    session.on('error', (error: NodeJS.ErrnoException) => {
+      if (!hangUpCodes.has(error.code ?? '')) this.#logClosed(describeSessionError(error));
     });
     outliveGoaway(session);
     session.setLocalWindowSize(connectionWindowBytes);
@@ -82,19 +102,18 @@ export class Connection {
     return this.#certificate;
   }
 
-  /** Whether no further handler may start. A handler counts until it ends, even if the client has reset its stream. */
+  /** Whether too many handlers have outlived their streams for another stream to start. */
   get isBusy(): boolean {
-    return this.#atWork >= Math.max(maxCallsPerConnection, this.streams.maxCalls);
+    return this.#atWork >= this.streams.count + maxRunningCalls;
   }
 
   /**
-   * Counts a handler as running until it ends.
+   * Counts the handler of a stream as running until it ends.
    * @param done - the handler's promise, which never rejects
    */
   work(done: Promise<void>): void {
     this.#atWork += 1;
     done.then(this.#worked);
-    if (this.#atWork === this.streams.maxCalls) this.#logWaiting(`the connection has ${this.#atWork} running calls`);
   }
 
   readonly #worked = (): void => {
@@ -133,6 +152,10 @@ export class Connection {
    */
   logIfUnread(): void {
     if (this.unread.isFull && this.unread.waiting.length > 0) this.#logWaiting('the client has unread responses');
+  }
+
+  logQueueing(): void {
+    this.#logWaiting(`the connection has ${maxRunningCalls} running calls`);
   }
 
   #logWaiting(reason: string): void {

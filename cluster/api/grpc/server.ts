@@ -30,13 +30,14 @@ import { allowAllOrigins, type OriginOptions } from '../http/origins.ts';
 import { defaultBodyTimeoutMs, type HttpHandler } from '../http/page.ts';
 import { createClientHttpHandler } from '../http/pages.ts';
 import {
+  callLimits,
   drainLimits,
   grpcOverheadBytes,
   keepAliveMs,
   maxPartialRequestBytes,
   type StreamLimits,
   sessionOptions,
-  streamLimits,
+  streamLimitsBelow,
   unreadResponseLimits,
 } from '../limits.ts';
 import { defaultSlowThresholds, type SlowRequestThresholds } from '../services/slow-requests.ts';
@@ -58,6 +59,7 @@ export interface GrpcServerOptions {
   /** --max-concurrent-streams */
   readonly maxStreams?: number;
   readonly streamLimits?: StreamLimits;
+  readonly callLimits?: StreamLimits;
   /** --enable-grpc-gateway. Default: true. */
   readonly gatewayEnabled?: boolean;
   readonly slowLimits?: SlowRequestThresholds;
@@ -107,6 +109,7 @@ export class GrpcServer {
   readonly #held: UnreadResponseBudget;
   readonly #received: UnfinishedRequests;
   readonly #streams: StreamBudget;
+  readonly #calls: StreamBudget;
   readonly #stopping = new AbortController();
   readonly #endless = new EndlessCalls();
   readonly #leaderLoss: NodeJS.Timeout;
@@ -133,7 +136,8 @@ export class GrpcServer {
     this.#cancellationRate = options.cancellationRate;
     this.#bodyMs = options.bodyMs ?? defaultBodyTimeoutMs;
     this.#received = new UnfinishedRequests(options.maxReceivedBytes ?? maxPartialRequestBytes);
-    this.#streams = new StreamBudget(options.streamLimits ?? streamLimits, maxStreams);
+    this.#streams = new StreamBudget('streams', streamLimitsBelow(maxStreams, options.streamLimits));
+    this.#calls = new StreamBudget('calls', options.callLimits ?? callLimits);
     const { slowLimits = defaultSlowThresholds } = options;
     this.#methods = servedMethods({
       state,
@@ -230,6 +234,7 @@ export class GrpcServer {
       held: this.#held,
       received: this.#received,
       streams: this.#streams,
+      calls: this.#calls,
       log: this.#log,
       cancellationRate: this.#cancellationRate,
     });
@@ -248,12 +253,26 @@ export class GrpcServer {
       else if (isCompressed(headers)) refuseEncoding(call, headers);
       else this.#receive(call, stream, connection, served);
     } else if (served === undefined) {
-      if (this.#isGatewayStream(headers[':path'] ?? '')) connection.streams.add(stream);
-      coalesceChunks(stream);
-      this.#pages.emit('stream', stream, headers, flags);
+      this.#servePage(connection, stream, headers, flags);
     } else {
       stream.respond({ ':status': headers[':method'] === 'POST' ? 415 : 405 }, { endStream: true });
     }
+  }
+
+  #servePage(connection: Connection, stream: ServerHttp2Stream, headers: IncomingHttpHeaders, flags: number): void {
+    const path = headers[':path'] ?? '';
+    const { refusal } = connection.calls;
+    if (this.#isGatewayStream(path)) {
+      connection.streams.add(stream);
+    } else if (refusal === undefined) {
+      connection.calls.add(stream);
+    } else {
+      connection.logRefusal(refusal, path);
+      stream.respond({ ':status': 429 }, { endStream: true });
+      return;
+    }
+    coalesceChunks(stream);
+    this.#pages.emit('stream', stream, headers, flags);
   }
 
   /**
@@ -267,14 +286,13 @@ export class GrpcServer {
   }
 
   #receive(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, served: ServedMethod): void {
-    if (isOpenEnded(call.path, served)) {
-      const { refusal } = connection.streams;
-      if (refusal !== undefined) {
-        call.end(refusal);
-        return;
-      }
-      connection.streams.add(stream);
+    const open = isOpenEnded(call.path, served) ? connection.streams : connection.calls;
+    const { refusal } = open;
+    if (refusal !== undefined) {
+      call.end(refusal);
+      return;
     }
+    open.add(stream);
     if (served.kind !== 'bidirectional') {
       this.#receiveOne(call, stream, connection, served);
     } else if (connection.isBusy) {
@@ -288,7 +306,8 @@ export class GrpcServer {
     }
   }
 
-  #receiveOne(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, { kind, serve }: ServedOne): void {
+  #receiveOne(call: GrpcCall, stream: ServerHttp2Stream, connection: Connection, served: ServedOne): void {
+    const { kind, serve } = served;
     const messages: Buffer[] = [];
     const reader = new FrameReader(this.#maxMessageBytes, (message) => messages.push(message));
     const part = new PartialRequest(connection.received);
@@ -304,10 +323,25 @@ export class GrpcServer {
       // Removing the listeners frees the received part of the request, while the rest is discarded.
       if (call.over) stream.off('data', onData).off('end', onEnd);
     };
+    const runInTurn = (message: Buffer): void => {
+      const isQueued = connection.queue.isFull;
+      if (isQueued) {
+        connection.logQueueing();
+        // A queued request counts as unfinished, with its whole size.
+        part.forget();
+        if (!part.add(message.length, stream)) call.end(requestBufferFullStatus);
+      }
+      if (call.over) return;
+      connection.queue.run(stream, () => {
+        if (isQueued) part.forget();
+        return call.over ? Promise.resolve() : serve(message, call);
+      });
+    };
     const onEnd = (): void => {
       if (call.over) return;
       const [message] = messages;
       if (message === undefined) call.end(reader.isInside ? truncatedRequestStatus : noMessage);
+      else if (!isOpenEnded(call.path, served)) runInTurn(message);
       else if (connection.isBusy) call.end(tooManyCalls);
       else if (kind === 'unary') connection.work(serve(message, call));
       else connection.workLong(call, serve(message, call));

@@ -46,7 +46,7 @@ export async function readPages<Response>(
     const bytes = pages.readNext();
     if (reserved === 0 && bytes >= minTrackedResponseBytes) context.hold(bytes);
   };
-  for (let compactions = 0; compactions < maxCompactions; ) {
+  for (let compactions = 0; compactions < maxCompactions;) {
     try {
       await runStep(readPage, reserved > 0);
     } catch (error) {

@@ -73,7 +73,7 @@ export class SortedPages implements PagedRange {
     const remaining = { [Symbol.iterator]: () => ({ next: () => merged.next() }) };
     const parts: Uint8Array[] = [];
     const scannedBytes = this.bytes;
-    for (let loaded = 0; ; ) {
+    for (let loaded = 0; ;) {
       const page = { ...range, limit: Math.min(pageKeys, total - loaded) };
       const kvs = this.#source.state.kv.load(remaining, page, maxPageBytes);
       loaded += kvs.length;
@@ -89,7 +89,7 @@ export class SortedPages implements PagedRange {
   /** Filters and sorts the first `total` keys, one page at a time. */
   *#scan(range: Range, total: number): Generator<undefined, (readonly FoundKey[])[]> {
     const runs: (readonly FoundKey[])[] = [];
-    for (let [key, scanned] = [range.key, 0]; scanned < total; ) {
+    for (let [key, scanned] = [range.key, 0]; scanned < total;) {
       if (scanned > 0) yield;
       const page = this.#source.state.kv.scan(
         { ...range, key, limit: Math.min(pageKeys, total - scanned) },

@@ -89,7 +89,7 @@ export class TxnPages implements PagedRead<never> {
   }
 
   *#holds(compare: Compare, at: Revision): Steps<boolean> {
-    for (let { key } = compare; ; ) {
+    for (let { key } = compare; ;) {
       yield;
       const { holds, nextKey } = this.#source.state.kv.compare({ ...compare, key }, at, comparedKeys(compare));
       if (nextKey === undefined) return holds;

@@ -1,9 +1,10 @@
+import type { ClientHttp2Stream } from 'node:http2';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.ts';
 import { callFrames, frame, opening } from '../../support/raw-http2.ts';
 import { type Client, encode, type Outcome, outcomeOf } from '../client.ts';
 import type { LimitCase } from '../limit-case.ts';
-import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, times } from '../loads.ts';
+import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, startInBatches, times } from '../loads.ts';
 import type { Scene } from '../scene.ts';
 
 const frequentChecks = ['--grpc-keepalive-timeout=1s'];
@@ -91,16 +92,38 @@ export const http2Cases: readonly LimitCase[] = [
     cross: ({ client }, count) => inBatches(count, 100, () => renewOnce(client)),
   },
   {
-    subject: 'other concurrent calls per connection',
+    subject: 'running calls per connection, without streams',
     limit: 4096,
-    cross: ({ client }, count) => atOnce(count, () => client.put('k')),
+    cross: ({ client }, count) => startInBatches(client, count, () => client.put('k')),
+  },
+  {
+    subject: 'open calls per connection, with streams',
+    limit: 36_864,
+    factors: [1.05],
+    async cross({ client }, count) {
+      const streams = await startInBatches(client, count, () => client.open(kvMethods.range).resume());
+      const request = encode(kvMethods.range, { key: Buffer.from('k'), serializable: true });
+      return inBatches(count, 1000, (n) => outcomeOf((streams[n] as ClientHttp2Stream).end(request)));
+    },
+  },
+  {
+    subject: 'open calls of all connections, without streams',
+    limit: 65_536,
+    factors: [1],
+    async cross({ connect }, count) {
+      const clients = await atOnce(4, () => connect());
+      for (const client of clients) await startInBatches(client, count / 4, () => client.open(kvMethods.range));
+      return atOnce(4, (n) => (clients[n] as Client).get('k'));
+    },
+    refusal: /^RESOURCE_EXHAUSTED too many open calls: this member/,
+    log: /too many open calls/,
   },
   {
     subject: 'open streams per connection',
     variant: 'below the limit',
     limit: 32_768,
     factors: [1],
-    // The first batch is more than the member allows at first, and less than the 5,000 frames that Node's client queues.
+    // A batch is less than the 5,000 frames that Node's client queues.
     cross: async ({ client }, count) => [
       ...(await inBatches(count, 4800, () => openWatch(client))),
       await client.put('k'),
@@ -175,7 +198,7 @@ export const http2Cases: readonly LimitCase[] = [
         times(count, () => frame('ping', 0, 0, Buffer.alloc(8))),
       ),
     refusal: /^closed$/,
-    log: /closed a connection/,
+    log: /closed a connection.*1,000 pings and settings/,
   },
   {
     subject: 'unacknowledged pings and settings',
@@ -221,6 +244,6 @@ export const http2Cases: readonly LimitCase[] = [
     cross: (scene, count) =>
       sendFrames(scene, [startCall(0), ...times(count, () => frame('data', 0, streamId(0), empty))]),
     refusal: /^closed$/,
-    log: /closed a connection/,
+    log: /closed a connection.*1,000 invalid HTTP\/2 frames/,
   },
 ];

@@ -10,7 +10,7 @@ import { GrpcCall } from '../../../../cluster/api/grpc/call.ts';
 import { Connection } from '../../../../cluster/api/grpc/connection.ts';
 import { IncomingMessages } from '../../../../cluster/api/grpc/incoming-messages.ts';
 import { serveBidirectional } from '../../../../cluster/api/grpc/method-kinds.ts';
-import { streamLimits } from '../../../../cluster/api/limits.ts';
+import { callLimits, streamLimits } from '../../../../cluster/api/limits.ts';
 import { defaultSlowThresholds, SlowRequestLog } from '../../../../cluster/api/services/slow-requests.ts';
 import { ClusterError } from '../../../../cluster/errors.ts';
 import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.ts';
@@ -63,7 +63,8 @@ async function serve(t: ExecutionContext, handler: Handler): Promise<Served> {
       new Connection(session, session.socket, {
         held: heldAnswers(),
         received: new UnfinishedRequests(1024 ** 2),
-        streams: new StreamBudget(streamLimits, 4096),
+        streams: new StreamBudget('streams', streamLimits),
+        calls: new StreamBudget('calls', callLimits),
         log: new RateLimitedLog(silentLogger),
       }),
     );

@@ -6,7 +6,7 @@ import { StreamBudget } from '../../../../cluster/api/flow/open-streams.ts';
 import { UnfinishedRequests } from '../../../../cluster/api/flow/unfinished-requests.ts';
 import { GrpcCall } from '../../../../cluster/api/grpc/call.ts';
 import { Connection } from '../../../../cluster/api/grpc/connection.ts';
-import { streamLimits } from '../../../../cluster/api/limits.ts';
+import { callLimits, streamLimits } from '../../../../cluster/api/limits.ts';
 import { RateLimitedLog, silentLogger } from '../../../../cluster/logger.ts';
 import { heldAnswers } from '../flow/readers.ts';
 import { framed } from '../raw-calls.ts';
@@ -36,7 +36,8 @@ async function openCall(
       new Connection(incoming.session, incoming.session.socket, {
         held: heldAnswers(),
         received: new UnfinishedRequests(1024 ** 2),
-        streams: new StreamBudget(streamLimits, 4096),
+        streams: new StreamBudget('streams', streamLimits),
+        calls: new StreamBudget('calls', callLimits),
         log: new RateLimitedLog(silentLogger),
       }),
     ),
@@ -46,7 +47,7 @@ async function openCall(
 
 test('a call stops waiting at its deadline, even while a blocked event loop delays the timer', async (t) => {
   const { call } = await openCall(t, { 'grpc-timeout': '5m' });
-  for (const busyUntil = performance.now() + 10; performance.now() < busyUntil; );
+  for (const busyUntil = performance.now() + 10; performance.now() < busyUntil;);
   t.false(call.isWaiting);
 });
 

@@ -162,7 +162,7 @@ test('a flood of resets ends only its own connection', async (t) => {
 test('a connection announces its maximum number of concurrent calls', async (t) => {
   const session = openSession(t, await startMember(t));
   await once(session, 'remoteSettings');
-  t.is(session.remoteSettings.maxConcurrentStreams, 4096);
+  t.is(session.remoteSettings.maxConcurrentStreams, 36_864);
 });
 
 test('a closing server sends GOAWAY to connections and refuses new ones', async (t) => {

@@ -11,8 +11,8 @@ async function toldStreams(t: ExecutionContext, maxStreams?: number): Promise<nu
   return settings.maxConcurrentStreams;
 }
 
-test('a client is told the maximum number of concurrent calls, 4096 by default', async (t) => {
+test('a client is told the maximum number of concurrent calls, 36,864 by default', async (t) => {
   t.is(await toldStreams(t, 7), 7);
-  t.is(await toldStreams(t), 4096);
-  t.is(await toldStreams(t, 4_294_967_295), 4096);
+  t.is(await toldStreams(t), 36_864);
+  t.is(await toldStreams(t, 4_294_967_295), 36_864);
 });

@@ -24,6 +24,7 @@ export interface FrontOptions {
   readonly maxRequestBytes?: number;
   readonly maxStreams?: number;
   readonly streamLimits?: NonNullable<GrpcServerOptions['streamLimits']>;
+  readonly callLimits?: NonNullable<GrpcServerOptions['callLimits']>;
   readonly maxReceivedBytes?: number;
   readonly bodyMs?: number;
   readonly keepalive?: NonNullable<GrpcServerOptions['keepalive']>;

@@ -181,7 +181,7 @@ async function ownMember(t: ExecutionContext) {
 }
 
 async function reached(calls: GrpcJs, prefix: string, isReached: (keys: string) => boolean): Promise<void> {
-  for (const deadline = Date.now() + 20_000; ; ) {
+  for (const deadline = Date.now() + 20_000; ;) {
     const now = await keys(calls, prefix);
     if (isReached(now)) return;
     if (Date.now() > deadline) throw new Error(`under ${prefix} there is still ${now}`);
