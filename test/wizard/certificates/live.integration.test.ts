@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { createSecureServer } from 'node:http2';
 import { createServer, type ServerOptions } from 'node:https';
 import { type AddressInfo, createServer as createPlainServer, type Server, type Socket } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
@@ -150,6 +151,21 @@ test('the probe detects each TLS misconfiguration of an endpoint', async (t) => 
     filed: { path: 'm1.crt', fingerprint: 'ab' },
   });
   await expect('signed in without a certificate', {}, ['valid'], { credentials: undefined });
+});
+
+test('the probe checks client authentication at a port that serves only gRPC', async (t) => {
+  const setting = await bench(t, 'ecdsa-p256', new Date());
+  const { chainPem: cert, keyPem: key } = await setting.issue({ names: ['127.0.0.1'], now: new Date() });
+  const stranger = await bench(t, 'ecdsa-p256', new Date());
+  const strict = { ca: setting.authority.certificate.pem, requestCert: true, rejectUnauthorized: true };
+  for (const [tls, expected] of [
+    [strict, 'valid'],
+    [{ ...strict, ca: stranger.authority.certificate.pem }, 'refused'],
+    [{}, 'nameless-let-in'],
+  ] as const) {
+    const server = createSecureServer({ cert, key, ...tls }).on('unknownProtocol', (socket) => socket.destroy());
+    t.deepEqual(await look(setting, await listening(t, server)), [expected]);
+  }
 });
 
 test('the probe reports endpoints that lack TLS, stay silent or close the connection', async (t) => {

@@ -112,6 +112,8 @@ function skippedRequests(
       { where, check: 'clock, and whether it accepts valid clients', why: 'no client certificate for this port' },
     ];
   if (response.clock !== undefined) return [];
+  if (response.isGrpcOnly)
+    return [{ where, check: 'clock', why: 'it serves only gRPC; HTTP is on the port of --listen-client-http-urls' }];
   return [
     { where, check: 'clock', why: response.error === undefined ? 'it sends no date' : 'the request was rejected' },
   ];

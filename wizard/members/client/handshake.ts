@@ -1,4 +1,5 @@
 import { X509Certificate } from 'node:crypto';
+import { connect as connectHttp2 } from 'node:http2';
 import { request } from 'node:https';
 import { isIP } from 'node:net';
 import { type ConnectionOptions, connect, type SecureVersion, type TLSSocket } from 'node:tls';
@@ -109,12 +110,40 @@ export interface HealthResponse {
   /** The server's clock, if it sends a date, and ours at that time, in milliseconds since 1970. */
   readonly clock?: { readonly theirs: number; readonly ours: number };
   readonly error: NodeJS.ErrnoException | undefined;
+  /** Set if the port accepts this client only over HTTP/2, as etcd's does with --listen-client-http-urls. */
+  readonly isGrpcOnly?: true;
 }
 
-/** Requests /health. */
+/**
+ * Requests /health. A port that serves only gRPC closes the connection, and so does a server that rejects the client
+ * without a TLS alert. An attempt with HTTP/2 tells them apart.
+ */
 export async function requestHealth(attempt: ConnectionAttempt): Promise<HealthResponse> {
   const tunnel = await tunnelOption(attempt.endpoint.host, attempt.endpoint.port);
-  return runAttempt(attempt, (late) => askUntil(attempt, tunnel, late));
+  const response = await runAttempt(attempt, (late) => askUntil(attempt, tunnel, late));
+  // HPE_ marks a response that is not HTTP/1.1: a gRPC server may send its settings before it closes.
+  if (!/^(ECONNRESET$|EPIPE$|HPE_)/.test(response.error?.code ?? '')) return response;
+  const isAccepted = await runAttempt(attempt, (late) => answersPing(attempt, tunnel.socketPath, late));
+  return isAccepted ? { error: undefined, isGrpcOnly: true } : response;
+}
+
+/** Whether the server acknowledges an HTTP/2 ping, which it does only after accepting the client. */
+function answersPing(attempt: ConnectionAttempt, path: string | undefined, late: AbortSignal): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ ...optionsOf(attempt), ...(path !== undefined && { path }), ALPNProtocols: ['h2'] });
+    // The session sends no request, so its authority is unused.
+    const session = connectHttp2('https://localhost', { createConnection: () => socket });
+    const end = (isAnswered: boolean): void => {
+      resolve(isAnswered);
+      session.destroy();
+      socket.destroy();
+    };
+    const fail = (): void => end(false);
+    late.addEventListener('abort', fail, { once: true });
+    socket.once('close', fail);
+    session.on('error', fail).once('close', fail);
+    session.once('remoteSettings', () => session.destroyed || session.ping((error) => setImmediate(end, !error)));
+  });
 }
 
 function askUntil(

@@ -16,6 +16,7 @@ import { applicationFiles } from '../../artifacts/application-kit.ts';
 import { keyLayouts, usablePart } from '../../artifacts/application-prefix.ts';
 import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.ts';
 import { kitFolder } from '../../dir/layout.ts';
+import { requestHealth } from '../../members/client/handshake.ts';
 import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
 import { type EffectivePermissions, readRolePermissions } from '../../members/client/permissions.ts';
 import { type ApplicationUser, applications, hasApplication } from '../../plan/applications.ts';
@@ -104,6 +105,18 @@ function gatewayFailure(user: ApplicationUser, action: string, { status, body }:
   );
 }
 
+async function servesOnlyGrpc({ member, call }: ProbedMember, { cert, key }: Attempt['tls']): Promise<boolean> {
+  const endpoint = { host: member.host, port: member.clientPort };
+  return (await requestHealth({ endpoint, credentials: { cert, key }, signal: call.signal })).isGrpcOnly === true;
+}
+
+/** etcd does not advertise its HTTP port, so neither Quorate nor Patroni can discover it. */
+function httpOnOtherPort({ application }: ApplicationUser): Outcome {
+  const edit = `in the application's copy of ${applications[application].file}, use the port of --listen-client-http-urls`;
+  const proxies = application === 'patroni' ? ', and add "use_proxies: true"' : '';
+  return unverified(`the kit names a port that serves only gRPC: ${edit}${proxies}`);
+}
+
 const olderPatroni = 'Patroni before 3.3.9, 4.0.8 and 4.1.1';
 
 /**
@@ -118,6 +131,7 @@ export function checkLoginOfOlderPatroni({ status, body }: GatewayResponse): Out
 async function tryAtGateway(attempt: Attempt, at: ProbedMember): Promise<Outcome> {
   const { user, tls, username, password } = attempt;
   const login = await post(at, tls, 'auth/authenticate', { name: username, password });
+  if (login.status === undefined && (await servesOnlyGrpc(at, tls))) return httpOnOtherPort(user);
   if (login.status !== 200 && !login.body.includes('authentication is not enabled'))
     return gatewayFailure(user, 'sign in', login);
   const [, token] = /"token":\s*"([^"]+)"/.exec(login.body) ?? [];
