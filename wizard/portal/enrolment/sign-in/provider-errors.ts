@@ -63,6 +63,8 @@ const refusals = [
  */
 export async function isTokenRejected(error: unknown): Promise<boolean> {
   const oauth = await oauthErrorOf(error);
+  // Keycloak sends 403 with this code, "HTTPS required", to every request if its proxy's headers are wrong.
+  if (oauth?.code === 'invalid_request' && valueAt(error, 'status') === 403) return false;
   if (oauth !== undefined) return refusals.includes(oauth.code);
   // Glewlwyd sends this status without a body.
   const response = responseOf(error);
