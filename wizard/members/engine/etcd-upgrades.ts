@@ -25,13 +25,17 @@ interface MinorVersion {
    * Whether it can replay this log entry of the v2 API. A member replays all entries after its last Raft snapshot when
    * it starts, and panics at any other. Absent if it replays all.
    */
-  readonly replays?: (request: V2Request) => boolean;
+  readonly replays?: (request: V2Request, version: string) => boolean;
   /** Whether it is the first version that refuses to start with keys of the v2 API. */
   readonly dropsV2Store?: boolean;
   /** Whether a running cluster can return to the previous minor version. */
   readonly canDowngrade: boolean;
   readonly caution?: string;
 }
+
+/** The entries that 3.5 writes whenever a member starts. */
+const isMetadata = ({ method, path }: V2Request): boolean =>
+  method === 'PUT' && /^\/0\/(version|members\/\w+\/attributes)$/.test(path);
 
 const minorVersions: Readonly<Record<number, MinorVersion>> = {
   5: {
@@ -42,14 +46,14 @@ const minorVersions: Readonly<Record<number, MinorVersion>> = {
   6: {
     minimum: '3.5.32',
     // v2ToV3Request in etcdserver/apply_v2.go. 3.4 writes an entry of another kind for every request to /health.
-    replays: ({ method, path }) => method === 'PUT' && /^\/0\/(version|members\/\w+\/attributes)$/.test(path),
+    replays: isMetadata,
     dropsV2Store: true,
     canDowngrade: true,
   },
   7: {
     minimum: '3.6.11',
-    // 3.5 writes such an entry whenever a member starts.
-    replays: () => false,
+    // Apply in etcdserver/apply/apply.go.
+    replays: (request, version) => isMetadata(request) && satisfies(coerce(version) ?? '', '>=3.7.4'),
     canDowngrade: true,
   },
 };
@@ -246,7 +250,7 @@ export function findRejectedSettings(settings: Readonly<Record<string, unknown>>
 /** Whether this version can't replay all of a log's entries of the v2 API. */
 export function panicsAt(requests: readonly V2Request[], version: string): boolean {
   const { replays } = traitsOf(minorOf(version) ?? 0);
-  return replays !== undefined && !requests.every(replays);
+  return replays !== undefined && !requests.every((request) => replays(request, version));
 }
 
 /** Whether `panicsAt` can be true for this version. */

@@ -14,16 +14,16 @@ import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 /** A log entry of the v2 API, and the versions that panic at it. */
 const entries = [
-  ['PUT', '/0/members/8e9e05c52164694d/attributes', ['3.7.1', '3.8.0']],
-  ['PUT', '/0/version', ['3.7.1', '3.8.0']],
-  ['QGET', '', ['3.6.14', '3.7.1', '3.8.0']],
-  ['SYNC', '', ['3.6.14', '3.7.1', '3.8.0']],
-  ['PUT', '/1/0/version', ['3.6.14', '3.7.1', '3.8.0']],
+  ['PUT', '/0/members/8e9e05c52164694d/attributes', ['3.7.3', '3.8.0']],
+  ['PUT', '/0/version', ['3.7.3', '3.8.0']],
+  ['QGET', '', ['3.6.14', '3.7.3', '3.7.4', '3.8.0']],
+  ['SYNC', '', ['3.6.14', '3.7.3', '3.7.4', '3.8.0']],
+  ['PUT', '/1/0/version', ['3.6.14', '3.7.3', '3.7.4', '3.8.0']],
 ] as const;
 
 for (const [method, path, expected] of entries)
   test(`etcd ${expected.join(', ')} can't replay the entry ${method} ${path}`, (t) => {
-    const versions = ['0.8.0', '3.4.23', '3.5.33', '3.6.14', '3.7.1', '3.8.0'];
+    const versions = ['0.8.0', '3.4.23', '3.5.33', '3.6.14', '3.7.3', '3.7.4', '3.8.0'];
     t.deepEqual(
       versions.filter((version) => panicsAt([{ method, path }], version)),
       [...expected],
