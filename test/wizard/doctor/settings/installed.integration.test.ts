@@ -73,6 +73,9 @@ for (const [title, given, expected] of [
   ['a missing binary', { change: 'rm etcd' }, /etcd does not exist$/],
   ['a binary that root can not run', { change: 'chmod 644 etcd', directive: 'User=root' }, /is not executable$/],
   ['an address that the machine lacks', { address: '192.0.2.1' }, /is not an address of this machine$/],
+  ['a missing working directory', { directive: 'WorkingDirectory=@DIR@/a' }, /^WorkingDirectory=\S+ does not exist$/],
+  ['no optional working directory', { directive: 'WorkingDirectory=-@DIR@/a' }, /^$/],
+  ['no working directory that systemd creates', { directive: 'WorkingDirectory=/run/a\nRuntimeDirectory=a' }, /^$/],
   ['nothing that ExecStartPre= may add', { address: '192.0.2.1', directive: 'ExecStartPre=+/opt/prepare' }, /^$/],
 ] as const)
   asRoot.test(`doctor reports ${title}`, async (t) => {

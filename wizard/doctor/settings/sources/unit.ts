@@ -1,6 +1,6 @@
 // Reads a systemd service with its drop-ins and environment files.
 
-import { readdir } from 'node:fs/promises';
+import { readdir, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { isReadDenied } from '../../../util/file-access.ts';
 import { parseEnvironmentFile, splitWords, unitLines } from '../../../util/systemd-syntax.ts';
@@ -151,6 +151,27 @@ function commandOf(line: string, context: LaunchContext): string[] {
   return prefixes.includes(':') ? command : expand(command, context);
 }
 
+/** Reports a missing WorkingDirectory=, unless it is optional, or the unit may create or mount it. */
+async function checkWorkingDirectory(
+  values: (key: string) => string[],
+  { where, isInstalled, account }: LaunchContext,
+  files: SourceFiles,
+): Promise<void> {
+  const folder = values('WorkingDirectory').at(-1) ?? '';
+  if (!isInstalled || !isAbsolute(folder) || !isResolved(folder) || account?.mayAlterMachine !== false) return;
+  const managed = ['State', 'Runtime', 'Cache', 'Logs', 'Configuration'].flatMap((kind) => values(`${kind}Directory`));
+  const names = managed.flatMap((line) => line.split(/[\s:/]+/));
+  if (names.includes(basename(folder))) return;
+  const code = await stat(folder).then(
+    () => undefined,
+    (error: NodeJS.ErrnoException) => error.code,
+  );
+  if (code === 'ENOENT')
+    files.findings.push(
+      doctorErrorFinding('unit-refused', where, `WorkingDirectory=${folder} does not exist`, 'create it'),
+    );
+}
+
 export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): Promise<ProcessLaunch[]> {
   const { name, parts } = await partsOf(file, files);
   const directives = parts.flatMap((part) => directivesOf(part, files));
@@ -169,6 +190,7 @@ export async function findLaunchesInUnit(file: SourceFile, files: SourceFiles): 
     depth: 0,
   };
   for (const value of values('EnvironmentFile')) context = await withEnvironmentFile(context, value, files);
+  await checkWorkingDirectory(values, context, files);
   const commands = values('ExecStart');
   if (commands.length > 1 && values('Type').at(-1) !== 'oneshot') {
     const hint = 'to replace the command in a drop-in, put an empty ExecStart= before it';
