@@ -2,7 +2,6 @@
 
 import assert from 'node:assert';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { restoredFolder } from '../../dir/layout.ts';
 import { readRestoreRecord } from '../../dir/restore-record.ts';
 import { waitOptions } from '../../dir/session.ts';
@@ -13,6 +12,7 @@ import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { beginWork } from '../../util/errors/work.ts';
+import { again, poll } from '../../util/poll.ts';
 import { withRootClient } from '../client/client.ts';
 import { notHealthyError, pollHealth, verifyRestoredRevision } from '../client/health.ts';
 import { withAdvancingLog } from '../client/idle-log.ts';
@@ -178,16 +178,16 @@ export class RolloutExecutor {
   /** Rechecks the quorum, because another member may have failed while the rollout awaited confirmation. */
   async #checkQuorum([name, ...others]: readonly string[]): Promise<void> {
     if (name === undefined || others.length > 0 || this.#serving.size === 0) return;
-    const deadline = performance.now() + quorumTimeoutMs;
-    for (;;) {
+    const { signal } = this.#workspace;
+    await poll({ intervalMs: quorumPollMs, timeoutMs: quorumTimeoutMs, signal }, async (isLate) => {
       const observed = await this.#observe();
-      const isLate = performance.now() > deadline;
+      const isOver = isLate();
       // During an election no member serves, so it is unknown which ones the quorum needs.
-      const mayBeElecting = this.#hadQuorum && !hasQuorum(observed) && !isLate;
-      if (!mayBeElecting && canRestart(observed, name)) return;
-      if (isLate) throw quorumAtRiskError(name, observed);
-      await delay(quorumPollMs, undefined, { signal: this.#workspace.signal });
-    }
+      const mayBeElecting = this.#hadQuorum && !hasQuorum(observed) && !isOver;
+      if (!mayBeElecting && canRestart(observed, name)) return undefined;
+      if (isOver) throw quorumAtRiskError(name, observed);
+      return again;
+    });
   }
 
   #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {

@@ -2,7 +2,6 @@
 // can be repeated, so an interrupted upgrade needs no record.
 
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { ensureFolder, pathExists } from '#pki';
 import { effectiveSettings, type Member } from '../../plan/plan.ts';
@@ -10,6 +9,7 @@ import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { formatNames } from '../../util/format.ts';
+import { again, poll } from '../../util/poll.ts';
 import { backupFolder, defaultBackupFolder } from '../client/backup-files.ts';
 import { type MemberVersions, readRunningVersions } from '../client/etcd-versions.ts';
 import { responseTimeoutMs } from '../client/health.ts';
@@ -68,15 +68,14 @@ async function awaitVersions(
   minor: number,
   isReached: (versions: MemberVersions) => boolean,
 ): Promise<void> {
-  const deadline = performance.now() + versionTimeoutMs;
-  for (;;) {
+  await poll({ intervalMs: pollMs, timeoutMs: versionTimeoutMs, signal }, async (isLate) => {
     const running = await readRunningVersions(members, dir, signal);
     const behind = members.flatMap(({ name }) => {
       const versions = running.get(name);
       return versions !== undefined && isReached(versions) ? [] : name;
     });
-    if (behind.length === 0) return;
-    if (performance.now() > deadline)
+    if (behind.length === 0) return undefined;
+    if (isLate())
       throw new WizardError(
         'unhealthy',
         `the data of ${formatNames(behind)} did not reach the format of etcd 3.${minor}`,
@@ -84,8 +83,8 @@ async function awaitVersions(
           hint: `that needs all members to run 3.${minor} or later; start those that ${command('status')} reports as down, and run the same command again`,
         },
       );
-    await delay(pollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 /**
@@ -132,18 +131,17 @@ async function checkV2Store({ workspace: { plan }, driver, members }: Preparatio
  * after which that version catches up within seconds.
  */
 async function requestDowngrade({ workspace: { signal }, client }: PreparationSite, target: number): Promise<void> {
-  const deadline = performance.now() + versionTimeoutMs;
-  for (;;) {
+  await poll({ intervalMs: pollMs, timeoutMs: versionTimeoutMs, signal }, async (isLate) => {
     try {
       return await client.enableDowngrade(`3.${target}`, { signal });
     } catch (error) {
       const code = error instanceof ClusterError ? error.code : undefined;
       const isEarly = code === 'downgrade-in-process' || code === 'invalid-downgrade-target';
-      if (!isEarly || performance.now() > deadline) throw error;
+      if (!isEarly || isLate()) throw error;
       await cancelDowngrade(client);
     }
-    await delay(pollMs, undefined, { signal });
-  }
+    return again;
+  });
 }
 
 async function enableDowngrade(site: PreparationSite): Promise<void> {

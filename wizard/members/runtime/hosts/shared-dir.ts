@@ -1,12 +1,12 @@
 // Coordinates several administrators of one cluster, with a lease and a copy of DIR on its hosts.
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import { type DirCopyHeader, parseDirCopyHeader } from '../../../dir/dir-copy.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { escapeInvisible } from '../../../util/format.ts';
+import { again, poll } from '../../../util/poll.ts';
 import { toArchive } from '../../packaging/release.ts';
 import type { SharedHosts } from '../runtime.ts';
 import { asHostError, connectAll } from '../ssh/connect.ts';
@@ -54,13 +54,15 @@ export function sharedHosts(context: HostContext): SharedHosts {
     try {
       const deadline = performance.now() + waitMs;
       for (const host of hosts) {
-        for (let holder = await take(host); holder !== undefined; holder = await take(host)) {
+        await poll({ intervalMs: pollMs, timeoutMs: deadline - performance.now(), signal }, async (isLate) => {
+          const holder = await take(host);
+          if (holder === undefined) return undefined;
           const what = `${escapeInvisible(holder)} is changing the cluster`;
-          if (performance.now() > deadline)
+          if (isLate())
             throw new WizardError('busy', what, { hint: `wait until that has ended, then run ${command('pull')}` });
           report.progress(`waiting: ${what}`);
-          await delay(pollMs, undefined, { signal });
-        }
+          return again;
+        });
         held.push(host);
       }
       return await work();
