@@ -29,11 +29,14 @@ export async function checkNoLeak(world: World, models: readonly Model[], when: 
   if (violation !== undefined) throw violation;
 }
 
-/** Like clients that retry until a member starts. */
+/** Like clients that retry until a member starts. They try as soon as it listens, and then less and less often. */
 export async function checkUntil(done: AbortSignal, world: World, models: readonly Model[]): Promise<void> {
-  while (!done.aborted) {
+  let [startedAt, triedAt] = [Number.NEGATIVE_INFINITY, performance.now()];
+  for (; !done.aborted; await delay(10)) {
+    if (await world.clients.reconnect()) startedAt = performance.now();
+    if (performance.now() - triedAt < Math.min(triedAt - startedAt, maxPauseMs)) continue;
     await checkNoLeak(world, models, 'while the members start');
-    await delay(10);
+    triedAt = performance.now();
   }
 }
 

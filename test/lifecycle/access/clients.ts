@@ -93,6 +93,12 @@ export class Clients implements Disposable {
     return [...attempts.flat(), ...(await this.#tryWatches())];
   }
 
+  /** Whether root has a new connection to a member, as after its start. */
+  async reconnect(): Promise<boolean> {
+    const lost = [...this.#endpoints.keys()].filter((member) => this.#carriers[member]?.isOpen !== true);
+    return (await Promise.all(lost.map((member) => this.#carrier(member).isAccepted()))).includes(true);
+  }
+
   /** Opens a watch on each key that a client could just read and may read, unless it has one. */
   async openWatches(mayRead: (secret: Secret, right: string) => boolean): Promise<void> {
     const wanted = this.#readers.filter(

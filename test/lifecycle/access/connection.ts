@@ -1,6 +1,7 @@
 // One connection to one member. Unlike a gRPC client, it never reconnects, so a test knows which connection it uses.
 import { once } from 'node:events';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, type IncomingHttpHeaders } from 'node:http2';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { frameHeaderBytes } from '../../../cluster/wire/grpc-frames.ts';
 import { authMethods, kvMethods, watchMethods } from '../../../cluster/wire/services.ts';
@@ -61,16 +62,27 @@ export class Watch {
   }
 }
 
+/** Reading a key takes longer than the handshake. */
+const contexts = new WeakMap<Certificate, SecureContext>();
+
 export class Connection {
   readonly #session: ClientHttp2Session;
 
   constructor(endpoint: string, certificate: Certificate) {
+    const secureContext = contexts.getOrInsertComputed(certificate, createSecureContext);
     // The subject is what the member accepts, and not whom a client trusts.
-    this.#session = connect(endpoint, { ...certificate, rejectUnauthorized: false }).on('error', () => {});
+    this.#session = connect(endpoint, { secureContext, rejectUnauthorized: false }).on('error', () => {});
   }
 
   get isOpen(): boolean {
     return !this.#session.closed && !this.#session.destroyed;
+  }
+
+  /** Whether the member accepts the connection, which it may do before it responds to requests. */
+  async isAccepted(): Promise<boolean> {
+    const signal = AbortSignal.timeout(timeoutMs);
+    if (this.#session.connecting) await once(this.#session, 'connect', { signal }).catch(() => {});
+    return this.isOpen;
   }
 
   close(): void {
