@@ -36,10 +36,8 @@ export class Administrator {
     this.#dir = dir;
   }
 
-  run = (args: Args, environment: NodeJS.ProcessEnv = {}): Promise<Output> =>
-    this.#record(`quorate ${args.join(' ')}`, () =>
-      this.#build.commands.runHere(args, 0, { QUORATE_DIR: this.#dir, ...environment }),
-    );
+  run = (args: Args): Promise<Output> =>
+    this.#record(`quorate ${args.join(' ')}`, () => this.#build.commands.runHere(args, 0, { QUORATE_DIR: this.#dir }));
 
   /** The code is null if the command was killed, and did not finish with fewer writes. */
   kill = (args: Args, beforeWrite: number): Promise<Output> =>

@@ -1,5 +1,5 @@
 // Clients keep every certificate, password, token, connection and watch that they have ever had, and try them all.
-import { randomUUID } from 'node:crypto';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import { until } from '../../support/wait.ts';
 import { type Certificate, Connection, type Outcome, type Watch } from './connection.ts';
 import { rights, type Secret } from './model.ts';
@@ -77,6 +77,13 @@ export class Clients implements Disposable {
     this.#credentials.push(credential);
     if (credential.user === 'root' && 'certificate' in credential) this.#root = credential.certificate;
   }
+
+  serialsOf = (user: string, step: number | undefined): string[] =>
+    this.#credentials.flatMap((each) =>
+      'certificate' in each && each.user === user && each.step === step
+        ? new X509Certificate(each.certificate.cert).serialNumber
+        : [],
+    );
 
   /** Tries each right with everything that the clients have, at every member. */
   async tryEverything(): Promise<Attempt[]> {

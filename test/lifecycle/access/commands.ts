@@ -4,8 +4,10 @@ import { type Args, always, combine, when } from '../operations/operation.ts';
 import {
   applyEdits,
   bothPlans,
+  employee,
   endSecrets,
   grantableRights,
+  isValid,
   type Model,
   outsider,
   removeUser,
@@ -79,6 +81,9 @@ const roleCommands = {
 const mayLackCertificate = ({ ended, ownKeys }: Model, user: string): boolean =>
   ended.has(`certificate ${user}`) || ownKeys.has(user);
 
+const hasIssued = (model: Model, user: string): boolean =>
+  model.issued.has(user) && isValid(model, { user, kind: 'certificate', step: model.issued.get(user) ?? 0 });
+
 const revokeCertificates = (model: Model, [user = '', reason]: Args): void =>
   endSecrets(model, user, reason === 'key-compromise' ? ['certificate', 'password'] : ['certificate']);
 
@@ -126,6 +131,18 @@ const secretCommands = {
     mayRefuse: () => true,
     line: (_, [user = '']) => ['device', 'revoke', user],
   },
+  block: {
+    weight: 3,
+    writes: 14,
+    endsAccess: true,
+    variants: ['no-restart'],
+    choices: ({ group }) => when(group !== undefined && group !== 'blocked'),
+    effect(model) {
+      model.group = 'blocked';
+      endSecrets(model, employee);
+    },
+    line: () => ['user', 'remove', employee],
+  },
   rotate: {
     weight: 0.5,
     writes: 40,
@@ -141,7 +158,7 @@ const secretCommands = {
     choices: ({ rotation, isRunning }) => when(isRunning && rotation !== undefined),
     effect(model) {
       const { step = 0, ends = [] } = model.rotation ?? {};
-      for (const key of combine(ends, ['root', ...userNames]).map((words) => words.join(' ')))
+      for (const key of combine(ends, ['root', employee, ...userNames]).map((words) => words.join(' ')))
         model.ended.set(key, Math.max(step, model.ended.get(key) ?? 0));
       model.rotation = undefined;
     },
@@ -156,11 +173,20 @@ const secretCommands = {
     line: (_, [user = '']) => ['cert', 'renew', user],
   },
   issue: {
-    weight: 1,
+    weight: 1.5,
     writes: 4,
     choices: (model) => combine(usersWithKits(model)),
-    effect: noEffect,
+    effect: ({ issued, step }, [user = '']) => issued.set(user, step),
     line: (world, [user = '']) => ['cert', 'issue', 'client', user, '--out', world.newKitFolder(user)],
+  },
+  'revoke-serial': {
+    weight: 10,
+    writes: 8,
+    endsAccess: true,
+    variants: ['no-restart', 'silent'],
+    choices: (model) => combine(users(model).filter((user) => hasIssued(model, user))),
+    effect: ({ issued, revokedAlone }, [user = '']) => revokedAlone.add(`certificate ${user} ${issued.get(user)}`),
+    line: ({ clients, model }, [user = '']) => ['cert', 'revoke', ...clients.serialsOf(user, model.issued.get(user))],
   },
 } satisfies Record<string, Command>;
 

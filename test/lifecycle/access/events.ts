@@ -1,6 +1,6 @@
 // What happens beside Quorate: time passes, an administrator uses etcdctl, and users visit the portal.
 import { always, combine, when } from '../operations/operation.ts';
-import { bothPlans, endSecrets, heldBy, type Model, outsider, removeUser } from './model.ts';
+import { bothPlans, employee, endSecrets, groups, heldBy, type Model, outsider, removeUser } from './model.ts';
 import { type Event, noEffect } from './operation.ts';
 import { users } from './user-commands.ts';
 import { isRight, nameIn } from './words.ts';
@@ -18,6 +18,8 @@ function changeByHand({ byHand }: Model, user: string, role: string, isGranted: 
 
 const isPlanned = (model: Model, user: string, role: string): boolean =>
   bothPlans(model).some((plan) => plan.users.get(user)?.has(role));
+
+const canRenew = ({ ended }: Model): boolean => !ended.has(`certificate ${employee}`);
 
 export const events = {
   wait: {
@@ -77,5 +79,24 @@ export const events = {
     choices: ({ isRunning, hasPortal }) => when(isRunning && hasPortal),
     effect: noEffect,
     run: ({ portal }) => portal.useEverything(),
+  },
+  'sign-in': {
+    weight: 6,
+    takesTime: true,
+    choices: ({ isRunning, hasPortal }) => when(isRunning && hasPortal, combine(groups)),
+    effect(model, [group]) {
+      if (model.group !== 'blocked') model.group = group;
+    },
+    run: ({ portal }, [group = '']) => portal.signIn(group),
+  },
+  /** The provider takes the employee out of their group. The portal sees that at the next renewal. */
+  leave: {
+    weight: 4,
+    takesTime: true,
+    choices: (model) => when(model.isRunning && heldBy(model, employee).size > 0 && canRenew(model)),
+    effect(model) {
+      model.group = 'none';
+    },
+    run: ({ portal }) => portal.leave(),
   },
 } satisfies Record<string, Event>;

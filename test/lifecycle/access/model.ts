@@ -1,6 +1,6 @@
 // Who may do what until when, by the manual. Steps change it, and the clients' attempts are judged by it.
 
-/** Each is a kind of access and a prefix, such as `/a/`. Only root has those of `/c/`. */
+/** Each is a kind of access and a prefix, such as `/a/`. Only root and single sign-on give those of `/c/`. */
 export const rights = ['read:a', 'write:a', 'read:b', 'write:b', 'read:c', 'write:c'] as const;
 export const grantableRights = rights.slice(0, 4);
 
@@ -8,6 +8,10 @@ export const userNames = ['ann', 'bob', 'cy', 'dee'] as const;
 export const roleNames = ['red', 'blue', 'trail', 'new'] as const;
 /** A user who is managed with etcdctl. */
 export const outsider = 'ext';
+/** A user of single sign-on. */
+export const employee = 'sam';
+/** The provider's groups, each named after the right that it gives. */
+export const groups = ['read:c', 'write:c'] as const;
 export const never = Number.POSITIVE_INFINITY;
 
 /** The hour at which each of a user's roles ends. A right stands for a role of their own that has only that right. */
@@ -44,6 +48,12 @@ export interface Model {
   readonly byHand: Map<string, Map<string, boolean>>;
   /** By `KIND USER`, the last step that has ended such secrets. */
   readonly ended: Map<string, number>;
+  /** By user, the last step that has issued a further certificate. */
+  readonly issued: Map<string, number>;
+  /** `KIND USER STEP` of the secrets that were revoked by their serial numbers. */
+  readonly revokedAlone: Set<string>;
+  /** The employee's group as the portal last saw it. After `blocked`, none counts. */
+  group: string | undefined;
   /** The users whose keys are not in DIR: they were invited, or have sent a signing request. */
   readonly ownKeys: Set<string>;
   /** A rotation of the CA. Finishing it ends these kinds of secrets, if they are from before its first step. */
@@ -73,6 +83,9 @@ export const initialModel = (hasPortal: boolean): Model => ({
   hasEdits: false,
   byHand: new Map([[outsider, new Map([['blue', true]])]]),
   ended: new Map(),
+  issued: new Map(),
+  revokedAlone: new Set(),
+  group: undefined,
   ownKeys: new Set(),
   rotation: undefined,
 });
@@ -81,7 +94,8 @@ export const rightsOf = ({ roles }: Plan, grant: string): readonly string[] =>
   grant === 'root' ? rights : [...(roles.get(grant) ?? [grant])];
 
 /** The roles that a user has now. */
-export function heldBy({ applied, byHand, hour }: Model, user: string): Grants {
+export function heldBy({ applied, byHand, hour, group }: Model, user: string): Grants {
+  if (user === employee) return new Map(groups.filter((each) => each === group).map((right) => [right, never]));
   const held = new Map([...(applied.users.get(user) ?? [])].filter(([, until]) => until > hour));
   for (const [role, isGranted] of byHand.get(user) ?? [])
     if (isGranted) held.set(role, never);
@@ -89,8 +103,8 @@ export function heldBy({ applied, byHand, hour }: Model, user: string): Grants {
   return held;
 }
 
-export const isValid = ({ ended }: Model, { user, kind, step }: Secret): boolean =>
-  step >= (ended.get(`${kind} ${user}`) ?? 0);
+export const isValid = ({ ended, revokedAlone }: Model, { user, kind, step }: Secret): boolean =>
+  step >= (ended.get(`${kind} ${user}`) ?? 0) && !revokedAlone.has(`${kind} ${user} ${step}`);
 
 export const allows = (model: Model, secret: Secret, right: string): boolean =>
   isValid(model, secret) &&

@@ -1,21 +1,30 @@
-// What users do at the portal: they try every invitation that they have ever got, and renew every kit.
+// What users do at the portal: they sign in, try every invitation that they have ever got, and renew every kit.
 import { cp } from 'node:fs/promises';
+import { signInLink } from '../../wizard/portal/kits.ts';
+import type { TestProvider } from '../../wizard/portal/provider.ts';
 import { Violation } from '../violation.ts';
 import type { Administrator } from './administrator.ts';
-import { isValid, type Model, type Secret } from './model.ts';
+import { employee, heldBy, isValid, type Model, type Secret } from './model.ts';
 
 interface Invitation extends Secret {
   readonly link: string;
   readonly code: string;
+  isUsed: boolean;
 }
 
 interface Surroundings {
   readonly administrator: Administrator;
+  readonly folder: string;
+  readonly portalUrl: string;
+  readonly provider: TestProvider | undefined;
   readonly model: Model;
   readonly models: readonly Model[];
   newFolder(user: string): string;
   takeKit(folder: string, origin: Secret): Promise<void>;
 }
+
+const mustAdmit = (model: Model, invitation: Invitation): boolean =>
+  isValid(model, invitation) && heldBy(model, invitation.user).size > 0;
 
 export class PortalUsers {
   readonly #world: Surroundings;
@@ -30,28 +39,59 @@ export class PortalUsers {
   keepInvitation(user: string, printed: string): void {
     const [link, code] = [/^https:\S+/m.exec(printed)?.[0], /^\s*code: +(\S+)/m.exec(printed)?.[1]];
     if (link === undefined || code === undefined) return;
-    this.#invitations.push({ user, kind: 'invitation', step: this.#world.model.step, link, code });
+    this.#invitations.push({ user, kind: 'invitation', step: this.#world.model.step, link, code, isUsed: false });
+  }
+
+  async signIn(group: string): Promise<void> {
+    const { provider, folder, portalUrl, models } = this.#world;
+    provider?.directory.set(employee, { groups: [group] });
+    const isBlocked = models.map((model) => model.group === 'blocked');
+    const signedIn = await signInLink({ home: folder, url: portalUrl }, employee).catch((error: Error) => {
+      if (!isBlocked.includes(true)) throw new Violation('access', `${employee} can't sign in: ${error.message}`);
+    });
+    if (signedIn !== undefined && !(await this.#join(employee, signedIn)) && !isBlocked.includes(true))
+      throw new Violation('access', `${employee} can't join`, employee);
+  }
+
+  async leave(): Promise<void> {
+    this.#world.provider?.directory.set(employee, { groups: [] });
+    await this.#renewKits();
   }
 
   async useEverything(): Promise<void> {
+    await this.#renewKits();
+    for (const invitation of this.#invitations) {
+      const { user, step } = invitation;
+      const { models } = this.#world;
+      const works = await this.#join(user, invitation);
+      if (works && (invitation.isUsed || !models.some((model) => isValid(model, invitation))))
+        throw new Violation('revocation', `${user}'s invitation of step ${step} works`, user);
+      const isLatest = invitation === this.#invitations.findLast((each) => each.user === user);
+      const isDue = isLatest && !invitation.isUsed && models.every((model) => mustAdmit(model, invitation));
+      if (!works && isDue) throw new Violation('access', `${user}'s invitation of step ${step} fails`, user);
+      invitation.isUsed ||= works;
+    }
+  }
+
+  async #renewKits(): Promise<void> {
     const world = this.#world;
-    for (const kit of [...this.#kits]) {
+    for (const kit of this.#kits) {
       const folder = world.newFolder(kit.user);
       await cp(kit.folder, folder, { recursive: true });
       if ((await world.administrator.run(['user', 'renew', folder])).code === 0) await world.takeKit(folder, kit);
     }
-    for (const invitation of this.#invitations) {
-      const { user, link, code } = invitation;
-      const folder = world.newFolder(user);
-      const output = await world.administrator.run(['join', link, '--code-env', 'CODE', '--out', folder], {
-        CODE: code,
-      });
-      if (output.code !== 0) continue;
-      if (!world.models.some((model) => isValid(model, invitation)))
-        throw new Violation('revocation', `${user}'s invitation of step ${invitation.step} works`, user);
-      const kit = { user, kind: 'certificate', step: world.model.step, folder } as const;
-      this.#kits.push(kit);
-      await world.takeKit(folder, kit);
-    }
+  }
+
+  /** @returns Whether the user has got a kit. */
+  async #join(user: string, { link, code }: Pick<Invitation, 'link' | 'code'>): Promise<boolean> {
+    const world = this.#world;
+    const folder = world.newFolder(user);
+    process.env.JOIN_CODE = code;
+    const output = await world.administrator.run(['join', link, '--code-env', 'JOIN_CODE', '--out', folder]);
+    if (output.code !== 0) return false;
+    const kit = { user, kind: 'certificate', step: world.model.step + 1, folder } as const;
+    this.#kits.push(kit);
+    await world.takeKit(folder, kit);
+    return true;
   }
 }

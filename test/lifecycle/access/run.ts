@@ -1,7 +1,9 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { ExecutionContext } from 'ava';
 import { testEngine } from '../../support/engines.ts';
+import type { TestProvider } from '../../wizard/portal/provider.ts';
 import { LocalSite } from '../local-site.ts';
 import type { Failure, Result } from '../run.ts';
 import { engineOf } from '../search.ts';
@@ -35,6 +37,12 @@ function failureOf(error: unknown, transcript: string): Failure {
   return { kind: 'test', message: error instanceof Error ? (error.stack ?? '') : String(error), transcript };
 }
 
+async function providerIn(cleanUp: AsyncDisposableStack): Promise<TestProvider> {
+  const { runningProvider } = await import('../../wizard/portal/provider.ts');
+  const owner = { teardown: (teardown: () => Promise<void>) => cleanUp.defer(teardown) };
+  return runningProvider(owner as unknown as ExecutionContext, false);
+}
+
 /** Sets up a cluster, takes the steps, and tries the clients' access after each. */
 async function runSequence(build: Build, sequence: Sequence): Promise<Result> {
   const { setup, steps } = sequence;
@@ -46,7 +54,8 @@ async function runSequence(build: Build, sequence: Sequence): Promise<Result> {
   const administrator = new Administrator(build, dir);
   const result = { stepsRun: 0, kills: 0, excused: [] as string[] };
   try {
-    const world = await World.create({ folder, dir, setup, site, clock, administrator });
+    const provider = setup.portal ? await providerIn(cleanUp) : undefined;
+    const world = await World.create({ folder, dir, setup, site, clock, administrator, provider });
     cleanUp.use(world.clients);
     await checkAccess(world, 0);
     let previous: AccessStep | undefined;

@@ -6,14 +6,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { connectionFlags } from '../../support/etcdctl.ts';
 import { execute as runProgram } from '../../support/programs.ts';
+import type { TestProvider } from '../../wizard/portal/provider.ts';
 import type { LocalSite } from '../local-site.ts';
 import { type Engine, memberNames } from '../model.ts';
 import type { Administrator } from './administrator.ts';
 import { Clients } from './clients.ts';
 import type { Clock } from './clock.ts';
 import type { Certificate } from './connection.ts';
-import { initialModel, type Model, outsider, type Secret, userNames } from './model.ts';
-import { writtenAccess } from './plan-file.ts';
+import { groups, initialModel, type Model, outsider, type Secret, userNames } from './model.ts';
+import { permissionsOf, writtenAccess } from './plan-file.ts';
 import { PortalUsers } from './portal.ts';
 
 export interface Setup {
@@ -31,6 +32,8 @@ interface Parts {
   readonly site: LocalSite;
   readonly clock: Clock;
   readonly administrator: Administrator;
+  /** The portal's OIDC provider. */
+  readonly provider: TestProvider | undefined;
 }
 
 const readIfPresent = (path: string): Promise<string | undefined> => readFile(path, 'utf8').catch(() => undefined);
@@ -42,17 +45,30 @@ async function readCertificate(folder: string, user: string, keyFolder = folder)
   return cert === undefined || key === undefined ? undefined : { cert, key };
 }
 
+const portalUrlOf = ({ portalFields }: LocalSite): string => `https://${portalFields?.host}:${portalFields?.port}`;
+const roleOfGroup = (group: string): string => group.replace(':', '-');
+
+/** @returns The plan's `portal.signIn`. */
+async function startProvider({ signIn }: TestProvider, site: LocalSite): Promise<object> {
+  await signIn.start(`${portalUrlOf(site)}/sign-in/callback`);
+  const roles = Object.fromEntries(groups.map((group) => [group, [roleOfGroup(group)]]));
+  return { ...signIn.settings, roles, caFile: signIn.environment.NODE_EXTRA_CA_CERTS };
+}
+
 /** Hashes and keys are as cheap as the plan allows, because every step tries each secret. */
-async function writePlan({ dir, setup, site }: Parts): Promise<void> {
+async function writePlan({ dir, setup, site, provider }: Parts): Promise<void> {
   const etcdVersion = setup.engine === 'etcd' && /\d[\d.]+/.exec((await runProgram('etcd', ['--version'])).stdout)?.[0];
   const settings = { 'bcrypt-cost': 4 };
+  const access = writtenAccess(initialModel(setup.portal).applied);
+  if (provider !== undefined)
+    access.roles.push(...groups.map((group) => ({ name: roleOfGroup(group), permissions: permissionsOf([group]) })));
   const plan = {
     version: 1,
     cluster: { name: 'search', engine: setup.engine, ...(etcdVersion && { etcdVersion }), settings },
     pki: { keyType: 'ecdsa-p256' },
     members: memberNames.slice(0, setup.members).map((name, host) => ({ name, ...site.memberFields(host) })),
-    ...(setup.portal && { portal: site.portalFields }),
-    access: writtenAccess(initialModel(setup.portal).applied),
+    ...(provider && { portal: { ...site.portalFields, signIn: await startProvider(provider, site) } }),
+    access,
   };
   await writeFile(join(dir, 'quorate.yaml'), stringify(plan));
 }
@@ -64,6 +80,8 @@ export class World {
   readonly site: LocalSite;
   readonly clock: Clock;
   readonly administrator: Administrator;
+  readonly provider: TestProvider | undefined;
+  readonly portalUrl: string;
   readonly clients: Clients;
   readonly portal = new PortalUsers(this);
   /** The file of the next restore: the last one that was saved, or that a restore has kept. */
@@ -76,7 +94,8 @@ export class World {
 
   private constructor(parts: Parts, root: Certificate) {
     ({ folder: this.folder, dir: this.dir, setup: this.setup, site: this.site } = parts);
-    ({ clock: this.clock, administrator: this.administrator } = parts);
+    ({ clock: this.clock, administrator: this.administrator, provider: this.provider } = parts);
+    this.portalUrl = portalUrlOf(this.site);
     this.clients = new Clients(this.#endpoints(), root);
     this.snapshot = join(this.folder, 'saved.db');
     this.#models = [initialModel(this.setup.portal)];

@@ -93,6 +93,8 @@ export async function runningProvider(
       scopes: ['openid', 'offline_access', 'profile', 'email', 'groups'],
       claims: { openid: ['sub'], profile: ['preferred_username'], groups: ['groups'] },
       rotateRefreshToken: true,
+      // curl would drop the cookies of a provider whose clock is some hours behind.
+      ttl: { Interaction: 7 * 86_400 },
       issueRefreshToken: async (_context: unknown, _client: unknown, code: GivenCode) =>
         code.scopes.has('offline_access') && directory.get(code.accountId)?.once !== true,
       cookies: { keys: ['only for this test'] },
