@@ -73,8 +73,8 @@ export interface ListedObservation extends MemberObservation {
 /** An advertised address such as localhost may lead to another member, so the ID has to match. */
 async function observeListed(listed: MemberInfo, tls: TlsCredentials, signal: AbortSignal): Promise<ListedObservation> {
   const { id, name: member, clientUrls } = listed;
-  for (const endpoint of clientUrls.filter((url) => url.startsWith('https:'))) {
-    await using client = EtcdClient.connect({ endpoints: [endpoint], tls });
+  for (const endpoint of clientUrls) {
+    await using client = EtcdClient.connect({ endpoints: [endpoint], ...(endpoint.startsWith('https:') && { tls }) });
     const response = await requestStatus(client, endpoint, { signal });
     if (!serves(response) || response.status.header.memberId !== id) continue;
     const { learner, leader } = response.status;

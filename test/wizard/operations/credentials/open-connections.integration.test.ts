@@ -62,11 +62,13 @@ requires('etcd', 'etcdctl').test('on etcd, no other way to end access succeeds w
   writeFileSync(file, withGrants((await run('access export')).stdout, { name: 'ann', roles: [] }));
   const root = cluster.at('users/root');
   const tls = `--cacert ${root}/ca.crt --cert ${root}/root.crt --key ${root}/root.key`;
-  const foreign = await run(
-    `access apply --file ${file} --endpoints localhost:${cluster.members[0]?.clientPort} ${tls}`,
-  );
-  t.is(foreign.code, 2, foreign.stderr);
-  t.regex(foreign.stderr, /ann lost .* etcd keeps serving watches .*; restart https:/);
+  const applyFile = `access apply --file ${file} --endpoints localhost:${cluster.members[0]?.clientPort} ${tls}`;
+  for (const time of ['first', 'again']) {
+    const foreign = await run(applyFile);
+    t.is(foreign.code, 2, `${time}: ${foreign.stderr}`);
+    t.regex(foreign.stderr, /ann lost .* etcd keeps serving watches .*; restart m1 /);
+  }
+  t.like(await run(`${applyFile} --no-restart`), { code: 0 });
   t.true(await receives());
 
   const own = await run('cert revoke m1 --reason key-compromise --yes');

@@ -36,7 +36,7 @@ import { sayNewKits } from '../changes.ts';
 import { readPlan, withEditedPlan } from '../plan-file.ts';
 import { type Connection, parseEndpointsOption, withStore } from '../store-connection.ts';
 import { requireEnforcerOfFile } from './file-dates.ts';
-import { checkOpenWatches } from './open-watches.ts';
+import { trackOpenWatches } from './open-watches.ts';
 import { prepareAccessPart } from './part.ts';
 import { formatChangeCounts, showChanges } from './show.ts';
 
@@ -132,8 +132,11 @@ async function applyFile(context: Context, given: Options<'access apply'>): Prom
   const { declared, own } = await readDeclaration(context, given);
   const workspace = own && openWorkspace(context, own);
   return withStore(context, given, async (store) => {
+    const comparison = await comparisonOf(context, given, { declared, own }, store);
+    const watches = own === undefined ? await trackOpenWatches(context, given, store) : undefined;
     const options = {
-      ...(await comparisonOf(context, given, { declared, own }, store)),
+      ...comparison,
+      site: { ...comparison.site, ...(watches && { oweRestart: watches.oweRestart }) },
       ...passwordOptions(context, given, declared),
       progress: terminal.progress,
     };
@@ -149,7 +152,7 @@ async function applyFile(context: Context, given: Options<'access apply'>): Prom
     const { steps, after } = await applyDeclaredAccess(options, compared);
     if (workspace !== undefined) await reconcileUsersAndReport(workspace);
     const difference = compareUserAccess(compared.update.facts, await withCurrentLog(options.site, after));
-    if (workspace === undefined && store.authIsOn) await checkOpenWatches(context, given, difference);
+    await watches?.check();
     return accessResult(context, given, store, workspace, { changes, steps, difference });
   });
 }
