@@ -84,7 +84,6 @@ async function restartIfConfirmed(workspace: Workspace, owed: OwedRestarts): Pro
  * @throws {@link WizardError} `connections-open` if some may still be open.
  */
 export async function closeOpenConnections(workspace: Workspace, restart: boolean | undefined): Promise<void> {
-  if (restart !== false) await (await import('../../members/rollout/deliver.ts')).resumeRestart(workspace);
   const owed = await observeOwedRestarts(workspace, { saves: true });
   const { open } = owed;
   if (restart === false) for (const warning of openConnectionWarnings(open)) workspace.report.warnOnce(warning);

@@ -70,11 +70,3 @@ export async function restartSomeMembers(workspace: Workspace, members: readonly
 /** @returns false if some could not be restarted */
 export const restartMembers = async (workspace: Workspace): Promise<boolean> =>
   (await restartSomeMembers(workspace, workspace.plan.members)).length === workspace.plan.members.length;
-
-/** Starts a member that a killed command has stopped in the middle of its restart. */
-export async function resumeRestart(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime } = workspace;
-  const stopped = await runtime.driver.stoppedMembers(dir);
-  const members = plan.members.filter(({ name }) => stopped.includes(name));
-  if (members.length === 1) await rollOut(workspace, { members, scopes: new Set(['certificates']) });
-}
