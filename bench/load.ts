@@ -62,7 +62,7 @@ async function requestLoad(options: RequestOptions): Promise<LoadResult> {
   let sent = 0;
   await Promise.all(
     clients.map(async (client) => {
-      for (let begin = performance.now(); begin < end && sent < maxRequests; ) {
+      for (let begin = performance.now(); begin < end && sent < maxRequests;) {
         sent += 1;
         try {
           await client(sent);

@@ -35,6 +35,6 @@ export class VarintReader {
   }
 
   skip(count: number): void {
-    for (let left = count; left > 0; ) if ((this.#bytes[this.at++] ?? 0) <= 0x7f) left -= 1;
+    for (let left = count; left > 0;) if ((this.#bytes[this.at++] ?? 0) <= 0x7f) left -= 1;
   }
 }

@@ -86,7 +86,7 @@ export class EntryCache {
   }
 
   dropThrough(index: number): void {
-    for (let oldest = this.#entries[this.#free]; oldest !== undefined && oldest.index <= index; ) {
+    for (let oldest = this.#entries[this.#free]; oldest !== undefined && oldest.index <= index;) {
       this.#shift(oldest);
       oldest = this.#entries[this.#free];
     }

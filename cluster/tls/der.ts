@@ -52,7 +52,7 @@ export function readDer(bytes: Buffer): DerValue {
  */
 export function derItems({ content }: DerValue): readonly DerValue[] {
   const items: DerValue[] = [];
-  for (let offset = 0; offset < content.length; ) {
+  for (let offset = 0; offset < content.length;) {
     const item = valueAt(content, offset);
     items.push(item);
     offset += item.whole.length;

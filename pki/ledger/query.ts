@@ -156,7 +156,7 @@ function endsOf({ states, endsUntil, now }: LedgerQuery): [from: number, until: 
 /** Returns the name of every profile in the index, with one lookup per profile. */
 function allProfiles({ profiles }: LedgerTables): string[] {
   const found: string[] = [];
-  for (let start: Key = ['']; ; ) {
+  for (let start: Key = ['']; ;) {
     const [key] = profiles.getKeys({ start, limit: 1 });
     if (key === undefined) return found;
     const profile = String((key as Key[])[0]);

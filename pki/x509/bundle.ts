@@ -167,7 +167,7 @@ export function buildChain(
   const roots = trusted.filter((each) => isSignedBy(each, each));
   const between = [...rest, ...trusted].filter((each) => each.isAuthority && !isSignedBy(each, each));
   const way: Certificate[] = [];
-  for (let at = leaf; ; ) {
+  for (let at = leaf; ;) {
     const root = roots.find((each) => isSignedBy(at, each));
     if (root !== undefined) return { intermediates: way, authority: root };
     const next = between.find((each) => !way.includes(each) && isSignedBy(at, each));

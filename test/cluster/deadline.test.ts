@@ -45,14 +45,14 @@ const waited = (ms: number): Promise<number> => {
 test('no deadline fires early, even if it started late in a busy turn of the event loop', async (t) => {
   for (const ms of [0.2, 1.5, 20, 30.7]) {
     await new Promise(setImmediate);
-    for (const busyUntil = performance.now() + 25; performance.now() < busyUntil; );
+    for (const busyUntil = performance.now() + 25; performance.now() < busyUntil;);
     const tookMs = await waited(ms);
     t.true(tookMs >= ms, `${tookMs} of ${ms} ms`);
   }
 });
 
 test('a cleared deadline does not fire, even if its timer fired early before', async (t) => {
-  for (const busyUntil = performance.now() + 25; performance.now() < busyUntil; );
+  for (const busyUntil = performance.now() + 25; performance.now() < busyUntil;);
   let expired = false;
   const expiry = new DeadlineTimer(30, () => {
     expired = true;

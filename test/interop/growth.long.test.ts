@@ -22,7 +22,7 @@ class Writer {
   }
 
   async #run(cluster: GrowingCluster): Promise<void> {
-    for (let next = 0; !this.#isStopped; ) {
+    for (let next = 0; !this.#isStopped;) {
       const client = new Etcd3({ hosts: [...cluster.endpoints], dialTimeout: 2000 });
       try {
         for (const until = next + 50; next < until && !this.#isStopped; next += 1) {

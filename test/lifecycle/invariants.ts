@@ -171,7 +171,7 @@ const maxUnansweredWrites = 8;
  * unavailable.
  */
 export async function checkContinuously(world: World, signal: AbortSignal): Promise<void> {
-  for (let [rejections, failures] = [0, 0]; ; ) {
+  for (let [rejections, failures] = [0, 0]; ;) {
     await delay(1_000, undefined, { signal }).catch(() => undefined);
     if (signal.aborted) return;
     const key = world.newKey();

@@ -147,7 +147,7 @@ export class Operator {
    * @throws Violation `hints` if it does not get there
    */
   async complete(args: readonly string[], successCode = 0): Promise<Output> {
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const wasToBeKilled = this.killAt !== undefined;
       const output = await this.run(args, { killable: true });
       if (hasSucceeded(output, successCode) || leavesConnections(output) || startsMajority(output)) {

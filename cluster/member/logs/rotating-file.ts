@@ -63,7 +63,7 @@ export class RotatingFile {
   append(lines: Buffer): void {
     this.#makeRoom(lines.length);
     try {
-      for (let done = 0; done < lines.length; ) done += writeSync(this.#file, lines, done);
+      for (let done = 0; done < lines.length;) done += writeSync(this.#file, lines, done);
       this.#size += lines.length;
     } catch (error) {
       this.#takeBack();
@@ -75,7 +75,7 @@ export class RotatingFile {
   async appendLater(lines: Buffer): Promise<void> {
     this.#makeRoom(lines.length);
     try {
-      for (let done = 0; done < lines.length; ) {
+      for (let done = 0; done < lines.length;) {
         const { bytesWritten } = await writeLater(this.#file, lines, done, lines.length - done, null);
         done += bytesWritten;
       }
@@ -147,7 +147,7 @@ function cutTornLine(file: number): number {
   const stat = fstatSync(file);
   if (!stat.isFile()) return 0;
   const chunk = Buffer.alloc(64 * 1024);
-  for (let end = stat.size; end > 0; ) {
+  for (let end = stat.size; end > 0;) {
     const start = Math.max(0, end - chunk.length);
     const length = readSync(file, chunk, 0, end - start, start);
     const last = chunk.subarray(0, length).lastIndexOf(newline);

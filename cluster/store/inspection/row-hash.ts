@@ -111,7 +111,7 @@ export const decodeAppliedIndex = (row: Buffer): Index => index(Number(row.readB
 
 function sumsOf(bytes: Buffer): TableChecksums {
   const sums = new Map<string, number>();
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const nameEnd = at + 1 + bytes.readUInt8(at);
     sums.set(bytes.toString('latin1', at + 1, nameEnd), bytes.readInt32BE(nameEnd));
     at = nameEnd + sumBytes;

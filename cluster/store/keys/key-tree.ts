@@ -137,7 +137,7 @@ export class KeyTree {
   /** The directories on the way to the key, root first; undefined when one is missing. */
   #path(key: Uint8Array): Directory[] | undefined {
     const path = [rootDirectory];
-    for (let parent = rootDirectory; key.length > (parent.depth + 1) * keySegmentBytes; ) {
+    for (let parent = rootDirectory; key.length > (parent.depth + 1) * keySegmentBytes;) {
       const id = this.#directories.get(rowKey(parent, segmentOf(key, parent.depth)));
       if (id === undefined) return undefined;
       parent = directoryAt(parent.depth + 1, id);

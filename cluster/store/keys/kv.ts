@@ -303,7 +303,7 @@ export class Kv {
       if (row !== undefined && isLive(row)) yield [range.key, row];
       return;
     }
-    for (let rest = boundsOf(range); ; ) {
+    for (let rest = boundsOf(range); ;) {
       const batch = take(this.#deleted.range(rest, this.#latest), deletionBatchKeys);
       yield* batch;
       const last = batch[deletionBatchKeys - 1];

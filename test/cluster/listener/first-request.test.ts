@@ -76,7 +76,7 @@ async function answers(socket: Socket, count: number): Promise<readonly string[]
 
 function bodiesIn(seen: Buffer): string[] {
   const bodies: string[] = [];
-  for (let at = 0; at + 9 <= seen.length; ) {
+  for (let at = 0; at + 9 <= seen.length;) {
     const [end, type] = [at + 9 + seen.readUIntBE(at, 3), seen[at + 3]];
     if (type === 3) bodies.push('reset');
     if (type === 0 && end > at + 9 && end <= seen.length) bodies.push(seen.toString('utf8', at + 9, end));

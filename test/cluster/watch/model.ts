@@ -90,7 +90,7 @@ export class WatchModel {
   /** Lets everybody read all there is, and checks that everybody has it. */
   async finish(): Promise<void> {
     if (this.#away) this.#leaveOrReturn();
-    for (let idle = 0; idle < 3; ) {
+    for (let idle = 0; idle < 3;) {
       await Promise.resolve();
       this.#runLater();
       let answers = 0;

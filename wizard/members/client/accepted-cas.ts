@@ -14,7 +14,7 @@ const maxRecordedBytes = 1024 ** 2;
 /** Splits bytes into complete items. Each has a header of `headerSize` bytes, which ends with its length. */
 function itemsOf(bytes: Buffer, headerSize: number, lengthSize: number): { type: number; body: Buffer }[] {
   const items = [];
-  for (let at = 0; at + headerSize <= bytes.length; ) {
+  for (let at = 0; at + headerSize <= bytes.length;) {
     const end = at + headerSize + bytes.readUIntBE(at + headerSize - lengthSize, lengthSize);
     if (end > bytes.length) break;
     items.push({ type: bytes.readUInt8(at), body: bytes.subarray(at + headerSize, end) });

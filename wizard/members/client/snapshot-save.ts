@@ -72,7 +72,7 @@ export async function writeSnapshot(
     const file = await open(part, 'wx', privateMode);
     try {
       for await (const bytes of chunks)
-        for (let written = 0; written < bytes.length; ) written += (await file.write(bytes, written)).bytesWritten;
+        for (let written = 0; written < bytes.length;) written += (await file.write(bytes, written)).bytesWritten;
       await file.sync();
     } finally {
       await file.close();

@@ -15,7 +15,7 @@ export function runHistory(
   const world = new World(seed);
   for (const role of ['a', 'b']) addRole(world, role);
   world.otherDir.copyFrom(world.dir);
-  for (let taken = 0; taken < steps; ) {
+  for (let taken = 0; taken < steps;) {
     const name = world.random.pick(choices);
     world.model.now += world.random.pick([0, 1, 1_000]);
     try {

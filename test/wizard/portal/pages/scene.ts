@@ -99,7 +99,7 @@ export async function callbackAfterSignIn(
 ): Promise<string> {
   directory.set(name, { groups: ['dev'] });
   const options = { maxRedirects: 0 };
-  for (let [next, callbacks] = [address, 0]; ; ) {
+  for (let [next, callbacks] = [address, 0]; ;) {
     if (next.startsWith(`${url}/sign-in/callback`) && ++callbacks === 2) return next;
     let response = await page.request.get(next, options);
     const [, prompt] = /name="prompt" value="(\w+)"/.exec(await response.text()) ?? [];

@@ -90,7 +90,7 @@ export class StartupWaiter {
     const { signal } = this.#options;
     let deadline = performance.now() + healthTimeoutMs;
     let examineAt = performance.now() + examineMs;
-    for (let serves = false; ; ) {
+    for (let serves = false; ;) {
       signal.throwIfAborted();
       await this.#ask();
       this.#checkMajority();

@@ -49,7 +49,7 @@ export async function askForCommands(
   dialogue: Dialogue,
   { terminal, form, answers = {}, first = 0 }: Asking,
 ): Promise<readonly Words[] | typeof backAnswer> {
-  for (let at = first; at >= 0; ) {
+  for (let at = first; at >= 0;) {
     const questions = questionsOf(dialogue, answers);
     const question = questions[at];
     if (question !== undefined) {

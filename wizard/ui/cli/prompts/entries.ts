@@ -20,7 +20,7 @@ export interface Menu {
 export async function runEntry(prompter: Prompter, { id, message, entries }: Menu, mayGoBack = true): Promise<unknown> {
   const choices = entries.map(({ run, ...shown }, at): Choice => ({ ...shown, value: String(at) }));
   const question: Question = { kind: 'choice', id, message, choices, default: '0' };
-  for (let selected: Answer | undefined; ; ) {
+  for (let selected: Answer | undefined; ;) {
     const answer = await prompter.ask(withDefaultAnswer(question, selected), mayGoBack);
     if (answer === backAnswer) return answer;
     selected = answer;
