@@ -14,6 +14,7 @@ import { freePort } from '../support/ports.ts';
 import { execute } from '../support/programs.ts';
 import { type Ended, quorate, runHere } from '../support/quorate.ts';
 import { fingerprintsIn } from '../support/refusals.ts';
+import { vouchForCopy } from '../support/workspace.ts';
 import { deviceOf, newKey } from '../wizard/access/admission/world.ts';
 
 const passphrase = 'the right passphrase';
@@ -154,12 +155,14 @@ export async function localFixture(t: ExecutionContext): Promise<Fixture> {
     encryptCa: () => encryptCaKeys(cluster.dir),
     async begin(given) {
       await restore(first);
+      await vouchForCopy(cluster.dir);
       ofRow = given.length === 0 ? first : await save(['up --detach', ...given]);
     },
     async reset(state) {
       if (state === 'stopped') return restore(ofRow);
       if (untouched !== undefined && isDeepStrictEqual(untouched, await observeAll())) return;
       await restore(ofRow);
+      await vouchForCopy(cluster.dir);
       await prepare('up --detach');
       untouched = await observeAll();
     },

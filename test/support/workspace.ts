@@ -1,6 +1,8 @@
 import { noPassphrases } from '../../wizard/dir/authority.ts';
+import { readAppliedPlan } from '../../wizard/dir/plan-store.ts';
 import { type Session, silentReporter } from '../../wizard/dir/session.ts';
 import { openWorkspace, type Workspace } from '../../wizard/members/workspace.ts';
+import { recordAccessInStore } from '../../wizard/operations/local/withdrawals.ts';
 import type { Plan } from '../../wizard/plan/plan.ts';
 
 /** A workspace for calling the code below the commands. It prints nothing, and agrees to every question. */
@@ -17,3 +19,12 @@ export const testWorkspace = (dir: string, plan: Plan, session: Partial<Session>
     },
     plan,
   );
+
+/**
+ * For the copy of a stopped cluster whose store had all of DIR's access. The password files of a copy look changed, so
+ * `up` would start the members twice.
+ */
+export async function vouchForCopy(dir: string): Promise<void> {
+  const plan = await readAppliedPlan(dir);
+  if (plan !== undefined) await recordAccessInStore(testWorkspace(dir, plan), new Date());
+}

@@ -15,6 +15,7 @@ import { execute } from '../../support/programs.ts';
 import { type Ended, runHere } from '../../support/quorate.ts';
 import { requires } from '../../support/required-tools.ts';
 import { shared } from '../../support/shared-fixture.ts';
+import { vouchForCopy } from '../../support/workspace.ts';
 import { Cluster } from '../cluster.ts';
 import { type Step, steps } from './commands.ts';
 import { describeDifferences, type Observation, Observer } from './observe.ts';
@@ -51,6 +52,7 @@ class Sequence {
     await cluster.quorate(['down']);
     await rm(cluster.dir, { recursive: true });
     await execute('cp', ['-a', cluster.file('first'), cluster.dir]);
+    await vouchForCopy(cluster.dir);
     await cluster.quorate(['up', '--detach']);
     return new Sequence(cluster);
   }
