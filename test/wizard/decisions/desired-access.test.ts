@@ -106,6 +106,10 @@ const byLevel: Record<string, readonly [Situation, Partial<Record<AccessFilter['
   ],
   'a site without the plan': [{ ...annHasOps, facts: { plan: undefined } }, {}],
   'a signed-in user': [signedIn, {}],
+  'a direct grant to a signed-in user whose name the plan once had': [
+    { ...signedIn, storedUsers: { sam: 'team, ops' }, declared: { users: { sam: 'ops' } } },
+    { exact: 'sam: team; granted ops' },
+  ],
   "a direct revocation of a group's role": [
     { ...signedIn, storedUsers: { sam: '' } },
     { add: 'sam: team', update: '', exact: 'sam: team' },

@@ -31,6 +31,7 @@ const decisions = { level: 'decisions' } as const;
 
 const targets: Readonly<Record<string, readonly [Situation, string]>> = {
   'an apply postpones a date': [postponed, 'ann team 2033'],
+  'also for a selected user': [{ ...postponed, filter: { level: 'add', users: ['ann'] } }, 'ann team 2033'],
   'an apply deletes a date': [{ dates: 'ann team 2031' }, ''],
   'a command postpones none': [{ ...postponed, ...inCommand }, 'ann team 2031'],
   'a command advances a date': [{ ...postponed, ...inCommand, dates: 'ann team 2034' }, 'ann team 2033'],

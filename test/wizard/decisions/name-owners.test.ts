@@ -65,6 +65,11 @@ const rows: Record<string, readonly [Given, StoredRecord, string]> = {
     older,
     'sign-in: team 2031-01-01, record',
   ],
+  'was logged without an account, and is then added to the plan': [
+    { events: [granted('team')], users: { sam: 'ops' } },
+    older,
+    'sign-in: team, record',
+  ],
   'was logged without an account, and has lost the record': [
     { events: [granted('team')] },
     'no record',
@@ -74,6 +79,11 @@ const rows: Record<string, readonly [Given, StoredRecord, string]> = {
     { events: [granted('team'), { ...granted('team'), kind: 'revoked' }] },
     'no record',
     'sign-in: ',
+  ],
+  'was removed according to the history alone': [
+    { events: [signIn, granted('team'), { kind: 'removed', user: 'sam' }] },
+    'no record',
+    'none: unknown',
   ],
   'was removed at the last sign-in': [
     { ...signedIn, removed: ['sam'] },

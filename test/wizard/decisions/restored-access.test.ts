@@ -134,7 +134,10 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     { ...direct, events: [{ kind: 'removed', user: 'old' }] },
     withoutOld,
   ],
-  'so is a user whom the plan once had': [{ ...direct, declared: { users: { old: 'ops' } } }, withoutOld],
+  'so is a user whom the plan once had': [
+    { ...direct, declared: { users: { old: 'ops' } }, events: [granted('old', 'ops', 'plan')] },
+    withoutOld,
+  ],
   'and one whose grants from etcdctl precede the removal': [
     { ...direct, events: [granted('old', 'tool')], removed: ['old'] },
     withoutOld,
@@ -164,6 +167,10 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
   'a removed role is gone': [
     { ...direct, events: [{ kind: 'role-removed', user: '', role: 'tool' }] },
     'ann team; old:leaked ops',
+  ],
+  'unless it was created and granted again': [
+    { ...direct, events: [{ kind: 'role-removed', user: '', role: 'tool' }, granted('old', 'tool')] },
+    kept,
   ],
   'a narrowed role stays narrow': [
     {
@@ -213,6 +220,10 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
   "another cluster's users and roles are left out": [
     { ...direct, passwords: { ann: 'theirs' }, facts: { origin: 'foreign' } },
     'ann team; leftOut old',
+  ],
+  "so are its portal's users": [
+    { storedUsers: { sam: 'team' }, record: { issuer: 'request' }, facts: { origin: 'foreign' } },
+    'ann team; record: deleted',
   ],
   'unless they are asked for': [{ ...direct, facts: { origin: 'foreign', keepsUsers: true } }, kept],
   'of an unknown origin, a user whom the history lacks is left out': [
@@ -295,7 +306,7 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     'ann team; role team read /a/',
   ],
   'stopped: a permission that is left of a wider one stays': [
-    withRole('read /a/', 'read /a/', 'read /a/b/'),
+    { ...withRole('read /a/', 'read /a/', 'read /a/b/'), declared: { roles: { team: 'read /a/b/' } } },
     'ann team; role team read /a/b/',
   ],
   'stopped: the rest of a permission that the plan has narrowed stays': [

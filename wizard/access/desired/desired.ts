@@ -185,8 +185,8 @@ function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): 
  * excludes a user who exists in the store but has no portal record. Such a user was not rolled back: the store's keys
  * were deleted, including the record and the store's copy of the history.
  */
-const isCatchingUp = ({ name, isBehind, record }: ResolvedUser, { store, records }: AccessFacts): boolean =>
-  isBehind && (record !== undefined || records?.has(name) === true || !store.users.has(name));
+const isCatchingUp = ({ name, isBehind }: ResolvedUser, { store, records }: AccessFacts): boolean =>
+  isBehind && (records?.has(name) === true || !store.users.has(name));
 
 function isCreatedWithoutRoles({ claim, isKnown, isBehind }: ResolvedUser, { filter }: Context): boolean {
   return claim?.owner === 'plan' ? isKnown && filter.level !== 'decisions' : claim?.owner === 'request' && isBehind;

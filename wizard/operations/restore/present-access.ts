@@ -107,7 +107,11 @@ async function findDroppedPasswords({ plan, dir }: Workspace): Promise<readonly 
  * Returns the present data, unless the snapshot and DIR know more about access. That is so if the data has no auth, or
  * if it lags behind a snapshot of its own cluster.
  */
-function usableFor(snapshot: SnapshotAccess, origin: SnapshotOrigin, present?: PresentData): PresentData | undefined {
+export function usableFor(
+  snapshot: SnapshotAccess,
+  origin: SnapshotOrigin,
+  present?: PresentData,
+): PresentData | undefined {
   if (present === undefined || !(present.access.enabled || present.source === 'interrupted')) return undefined;
   const isOlder = origin === 'own' && present.access.authRevision < snapshot.authRevision;
   return present.source === 'lagging' && isOlder ? undefined : present;
@@ -128,7 +132,7 @@ async function accessIn(
 }
 
 /** Returns the changes to the snapshot's own keys of Quorate, besides the portal's user records. */
-function recordChanges(
+export function recordChanges(
   snapshot: SnapshotAccess,
   origin: SnapshotOrigin,
   present?: PresentData,

@@ -69,7 +69,7 @@ async function readRunning(
   }
 }
 
-type DiskData = PresentData & { readonly clusterId: string | undefined };
+export type DiskData = PresentData & { readonly clusterId: string | undefined };
 
 const readCopy = (workspace: Workspace, copy: DataCopier, path: string): Promise<DiskData> =>
   withSnapshotOfData(workspace, copy, async (snapshot, folder) => {
@@ -83,6 +83,19 @@ const readCopy = (workspace: Workspace, copy: DataCopier, path: string): Promise
 /** Both revisions only ever grow, and a restore raises the first beyond that of the data that it replaces. */
 const mostRecentFirst = ({ access: a }: PresentData, { access: b }: PresentData): number =>
   b.authRevision - a.authRevision || b.revision - a.revision;
+
+/**
+ * Chooses the most recent data of the cluster that most members belong to. It is `lagging` unless the data of a
+ * majority was found. Pure.
+ */
+export function chooseDiskData(found: readonly DiskData[], memberCount: number): PresentData | undefined {
+  const clusters = Map.groupBy(found.toSorted(mostRecentFirst), ({ clusterId }) => clusterId);
+  const [largest = []] = [...clusters.values()].sort((a, b) => b.length - a.length);
+  const [best] = largest;
+  // A member that was started on an empty folder has a store without auth, which proves nothing.
+  const witnesses = largest.filter(({ access }) => access.enabled === best?.access.enabled);
+  return best && (witnesses.length >= quorumSize(memberCount) ? best : { ...best, source: 'lagging' });
+}
 
 const isDamage = (error: unknown): boolean =>
   error instanceof ClusterError ? error.code !== 'disk-full' : (error as NodeJS.ErrnoException).code === 'ENOENT';
@@ -99,7 +112,7 @@ const unreadDiskError = (name: string, cause: unknown): WizardError =>
   });
 
 /**
- * Reads the most recent data of the cluster that most members belong to. Damaged data counts as lost.
+ * Reads the members' disks, and keeps the data that `chooseDiskData` chooses. Damaged data counts as lost.
  * @throws {@link WizardError} `files-refused` if data that is needed for a majority can't be read for another reason.
  */
 async function readDisks(
@@ -121,15 +134,10 @@ async function readDisks(
       report.detail(`the data of ${name} can't be read: ${(error as Error).message}`);
     }
   }
-  const clusters = Map.groupBy(found.sort(mostRecentFirst), ({ clusterId }) => clusterId);
-  const [largest = []] = [...clusters.values()].sort((a, b) => b.length - a.length);
-  const [best] = largest;
-  for (const each of found) if (each !== best) await rm(each.file);
-  // A member that was started on an empty folder has a store without auth, which proves nothing.
-  const witnesses = largest.filter(({ access }) => access.enabled === best?.access.enabled);
-  if (witnesses.length >= quorumSize(disks.length)) return best;
-  if (failure !== undefined) throw failure;
-  return best && { ...best, source: 'lagging' };
+  const best = chooseDiskData(found, disks.length);
+  for (const { file } of found) if (file !== best?.file) await rm(file);
+  if (failure !== undefined && best?.source !== 'stopped') throw failure;
+  return best;
 }
 
 async function readPresentData(
