@@ -51,10 +51,15 @@ async function issue(dir: string, plan: Plan, notAfter?: Date): Promise<Date | u
 }
 
 const limits: Readonly<Record<string, readonly [Plan, asked: string | undefined, expected: string | undefined]>> = {
-  'ends with the last role': [planWith(`team ${soon}, ops ${later}`), undefined, later],
+  'ends with the last role': [planWith(`team ${later}, ops ${soon}`), undefined, later],
   'does so even if more is asked for': [planWith(`team ${soon}`), later, soon],
   'may end sooner': [planWith(`team ${later}`), soon, soon],
   'is not limited beside a permanent role': [planWith(`team ${soon}, ops`), undefined, undefined],
+  "is not limited by another user's date": [
+    withCluster({}, { access: { roles: [], users: [{ name: 'bob', roles: ['root'], until: { root: soon } }] } }),
+    undefined,
+    undefined,
+  ],
   'is not limited without roles': [planWith(''), undefined, undefined],
   'is not limited where a portal ends the role': [
     { ...planWith(`team ${soon}`), portal: {} } as Plan,
@@ -78,6 +83,8 @@ test('after the end date, only an expired certificate is signed, and only on req
 const obstacles: Readonly<Record<string, readonly [Plan, issuedUntil: string | undefined, expected: RegExp]>> = {
   'a certificate that ends with it': [planWith(`team ${soon}`), soon, /^$/],
   'a role that has already ended': [planWith(`team ${soon}, ops ${past}`), undefined, /^$/],
+  'a portal': [{ ...planWith(`team ${soon}`, { password: true }), portal: {} } as Plan, undefined, /^$/],
+  'a password for permanent access': [planWith('team', { password: true }), undefined, /^$/],
   'a longer certificate': [planWith(`team ${soon}`), later, /valid for longer/],
   'a password': [planWith(`team ${soon}`, { password: true }), undefined, /password does not expire/],
   "the user's own certificate": [planWith(`team ${soon}`, { key: 'existing' }), undefined, /has not issued/],

@@ -151,7 +151,7 @@ const presentEnds: Readonly<Record<string, readonly [Given, user: string, until:
     {
       events: [
         { ...requested('ann', past), role: 'ops' },
-        { kind: 'expired', user: 'ann', role: 'ops' },
+        { kind: 'expired', user: 'ann', role: 'ops', until: past },
         ...expired('kim'),
       ],
     },
@@ -173,6 +173,12 @@ const presentEnds: Readonly<Record<string, readonly [Given, user: string, until:
 
 for (const [title, [given, user, until]] of Object.entries(presentEnds))
   test(`the present end date of a role ${title}`, (t) => t.is(presentEndOfRole(stateOf(given), user, 'root'), until));
+
+test('a user who has the name of a removed one keeps the date of a requested role', (t) => {
+  const state = stateOf(plannedAndRequested('team'));
+  const removals = new Map([['ann', { name: 'ann', at: '2028-01-01T00:00:00.000Z' }]]);
+  t.is(presentEndOfRole({ ...state, facts: { ...state.facts, removals } }, 'ann', 'root'), '2030-01-31');
+});
 
 const twoOwnRoles = (first: string, second: string): Given => ({
   roles: { 'ann-reader': first, 'ann-reader2': second },

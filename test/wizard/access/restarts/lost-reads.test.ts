@@ -79,6 +79,14 @@ test('an end date revokes only its own role, and owes a restart for those who ca
   t.like(await readStoredRestarts(client, signal), [{ entry: { users: ['ann'], at: '2031-01-01T00:00:00.000Z' } }]);
 });
 
+test('two jobs may end the same grants at once', async (t) => {
+  const client = await startStore(t, 'ann trail 2030, cy both 2030');
+  const ended = await Promise.all([1, 2].map(() => endPassedGrants(client, new Date('2031-01-01'), signal)));
+  t.is(ended.flat().length, 2);
+  const owed = await readStoredRestarts(client, signal);
+  t.deepEqual(new Set(owed.map(({ entry }) => `${entry.users} ${entry.at}`)), new Set(['cy 2030-01-01T00:00:00.000Z']));
+});
+
 test('a restart that a full store could not record is recorded later', async (t) => {
   const client = await startStore(t, 'ann  2031');
   await endPassedGrants(client, new Date('2031-01-01'), signal);
