@@ -1,0 +1,34 @@
+// Short random sequences for `npm run mutate`, which runs only the tests that reach a mutant. Killed commands are left
+// out, because no mutant is active in a child process. `LIFECYCLE_FOCUS=restore,down` selects some of them.
+import { fc } from '../../support/fast-check.ts';
+import { main } from '../../support/quorate.ts';
+import { requires } from '../../support/required-tools.ts';
+import { setting } from '../trials.ts';
+import { loadBuild } from './administrator.ts';
+import { accessChanges } from './run.ts';
+
+const { serial } = requires('etcd', 'etcdctl');
+
+/** Every third step has the operation. Even seeds use etcd. */
+const seeds = [
+  [5, 'grant'],
+  [1, 'apply'],
+  [3, 'restore'],
+  [5, 'down'],
+  [4, 'revoke'],
+  [8, 'role-revoke'],
+  [6, 'add'],
+  [10, 'wait'],
+] as const;
+
+const selected = setting('FOCUS')?.split(',');
+
+for (const [seed, focus] of seeds.filter(([, each]) => selected?.includes(each) ?? true))
+  serial(`access lasts exactly as long as it was given: seed ${seed}, with ${focus}`, async (t) => {
+    const subject = accessChanges(await loadBuild(main));
+    const arbitrary = subject.arbitrary(seed, { length: 8, focus, without: ['members', 'silent', 'kill', 'portal'] });
+    for (const sequence of await fc.sample(arbitrary, { seed, numRuns: 1 })) {
+      const { failure } = await subject.run(sequence);
+      t.is(failure?.message, undefined, `${failure?.transcript}\n${subject.replayCommand(subject.format(sequence))}`);
+    }
+  });
