@@ -112,6 +112,22 @@ test('the later of two clocks counts once the third member has stayed away for t
   await expectEnd(t, await restartTwo(t, [yearMs], yearMs / 2), 600_500);
 });
 
+test('a date ends no grant with a later one, and is deleted even if its user is gone', async (t) => {
+  const cluster = await start(t, ['gone']);
+  const changes: readonly Action[] = [
+    { kind: 'role-add', role: dateOf('permanent', yearMs) },
+    { kind: 'user-delete', user: 'gone' },
+  ];
+  for (const action of changes) {
+    void asRoot(cluster.leader, action);
+    await cluster.pass(100);
+  }
+  await passUntil(cluster, endsAt + 500);
+  t.deepEqual(holdersAt(cluster.follower), ['permanent']);
+  const { endDates } = replicaOf(cluster.follower).state.auth;
+  t.deepEqual([endDates.size, endDates.earliest], [1, yearMs]);
+});
+
 test('the next leader ends a grant', async (t) => {
   const cluster = await start(t);
   await passUntil(cluster, endsAt - 10);
