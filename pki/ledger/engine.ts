@@ -11,13 +11,9 @@ export async function loadLedgerEngine(): Promise<typeof import('lmdb')> {
     return await import('lmdb');
   } catch (cause) {
     if (!/version `GLIBC_[\d.]+' not found/.test(String(cause))) throw cause;
-    throw new PkiError(
-      'system-unsupported',
-      "this machine's glibc is too old: managing a cluster needs 2.34 or later",
-      {
-        hint: 'use Debian 12, Ubuntu 22.04, RHEL 9 or later, or a container of one of them',
-        cause,
-      },
-    );
+    throw new PkiError('system-unsupported', "this machine's glibc is too old: a cluster needs 2.34 or later", {
+      hint: 'use Debian 12, Ubuntu 22.04, RHEL 9 or later, or a container of one of them',
+      cause,
+    });
   }
 }
