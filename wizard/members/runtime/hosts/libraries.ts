@@ -58,7 +58,7 @@ export function missingPackages(facts: HostFacts, releases: readonly (Release | 
 /** @throws {@link WizardError} `host-unfit` if the package manager fails, with the command to run by hand. */
 export async function installPackages(
   { report }: Pick<HostContext, 'report'>,
-  { host, facts: { packageManager = '' } }: { readonly host: Host; readonly facts: HostFacts },
+  { host, facts: { packageManager = '', missingLibraries } }: { readonly host: Host; readonly facts: HostFacts },
   packages: readonly string[],
 ): Promise<void> {
   if (packages.length === 0) return;
@@ -68,7 +68,8 @@ export async function installPackages(
   } catch (cause) {
     // 255 is a failure of ssh itself.
     if (!(cause instanceof WizardError) || cause.code !== 'host-failed' || cause.details.code === 255) throw cause;
-    const what = `can't install ${packages.join(', ')}, which Node.js needs; no member was changed:\n  ${cause.message.replaceAll('\n', '\n  ')}`;
+    const missing = missingLibraries.map((library) => `the library ${library} is missing`).join(', ');
+    const what = `${missing}, and ${packageManager} can't install ${packages.join(', ')}; no member was changed:\n  ${cause.message.replaceAll('\n', '\n  ')}`;
     const hint = `on the host of ${name}, as root: ${installCommand(packageManager, packages)}; then run the same command again`;
     throw new WizardError('host-unfit', what, { hint, cause });
   }
