@@ -12,7 +12,10 @@ import { recordPlan } from '../../support/record.ts';
 import { listIn, permissionsIn } from './access-state.ts';
 import { createPlan, writePlan } from './fixtures.ts';
 
-/** `team: read /a/; @ann: team 2031-01-31, ops; #staff: team` has a role, a user and a group of single sign-on. */
+/**
+ * `team: read /a/; @ann: team 2031-01-31, ops; #staff: team; ?: team` has a role, a user, a group of single sign-on, and
+ * the roles that can be requested.
+ */
 function planOf(text: string) {
   const entries = text.split('; ').map((entry) => entry.split(/: ?/) as [string, string]);
   const marked = (mark: string) => entries.flatMap(([name, list]) => (name[0] === mark ? [[name.slice(1), list]] : []));
@@ -23,7 +26,8 @@ function planOf(text: string) {
   });
   const roles = entries.flatMap(([name, list]) => (/^\w/.test(name) ? { name, permissions: permissionsIn(list) } : []));
   const groups = Object.fromEntries(marked('#').map(([name, list = '']) => [name, listIn(list)]));
-  return { access: { roles, users }, portal: { signIn: { roles: groups } } };
+  const requests = { roles: marked('?').flatMap(([, list = '']) => listIn(list)) };
+  return { access: { roles, users }, portal: { signIn: { roles: groups }, requests } };
 }
 
 const a = 'a: readwrite /a/';
@@ -55,10 +59,10 @@ const cases: Readonly<Record<string, readonly [base: string, ours: string, their
     `${a}; o: read /o/, read /p/; @ann: o`,
   ],
   'a renamed role loses the revoked permission': [
-    `${a}; @ann: a`,
-    'a: read /a/; @ann: a',
-    `${b}; @ann: b`,
-    'b: read /a/; @ann: b',
+    `${a}; @ann: a, root`,
+    'a: read /a/; @ann: a, root',
+    `${b}; @ann: b, root`,
+    'b: read /a/; @ann: b, root',
   ],
   'also if only a group has it': [
     `${a}; #staff: a`,
@@ -66,6 +70,7 @@ const cases: Readonly<Record<string, readonly [base: string, ours: string, their
     `${b}; #staff: b`,
     'b: read /a/; #staff: b',
   ],
+  'or if it can only be requested': [`${a}; ?: a`, 'a: read /a/; ?: a', `${b}; ?: b`, 'b: read /a/; ?: b'],
   "another user's renamed role stays whole": [
     `${a}; ${b}; @ann: a; @bob: b`,
     `a: read /a/; ${b}; @ann: a; @bob: b`,

@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava';
-import { type EtcdClient, endDateRole } from '#cluster';
+import { ClusterError, type EtcdClient, endDateRole } from '#cluster';
 import { endPassedGrants, readEndDates } from '../../../../wizard/access/end-dates.ts';
 import { readAccess } from '../../../../wizard/access/live.ts';
 import { readStoredRestarts } from '../../../../wizard/access/restarts/in-store.ts';
@@ -85,6 +85,13 @@ test('two jobs may end the same grants at once', async (t) => {
   t.is(ended.flat().length, 2);
   const owed = await readStoredRestarts(client, signal);
   t.deepEqual(new Set(owed.map(({ entry }) => `${entry.users} ${entry.at}`)), new Set(['cy 2030-01-01T00:00:00.000Z']));
+});
+
+test('a date stays if its role could not be revoked', async (t) => {
+  const client = await startStore(t, 'ann a 2030');
+  client.auth.userRevokeRole = () => Promise.reject(new ClusterError('no-leader', 'the leader was lost'));
+  await t.throwsAsync(endPassedGrants(client, new Date('2031-01-01'), signal), { code: 'no-leader' });
+  t.deepEqual(await readEndDates(client, signal), datesIn('ann a 2030'));
 });
 
 test('a restart that a full store could not record is recorded later', async (t) => {
