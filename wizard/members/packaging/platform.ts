@@ -28,7 +28,6 @@ import {
 } from './node-versions.ts';
 import { checkOwnNode, checkSelfContained, ownPlatform } from './own-platform.ts';
 import {
-  externalPackageNames,
   isDevelopmentFile,
   listFileEntries,
   type Package,
@@ -188,14 +187,11 @@ export async function platformWithNode(
   { architecture, nodeVersion, binary, license }: NodeBuild,
   options: DownloadOptions,
 ): Promise<Platform> {
-  // Without the optional packages, which are compiled on this machine and which members do not use.
-  const { optionalDependencies = {} } = readManifest(packageRoot);
-  const names = externalPackageNames(packageRoot).filter((name) => !Object.hasOwn(optionalDependencies, name));
   const files: TarEntry[] = [
     { path: 'bin/node', mode: 0o755, content: binary },
     { path: nodeLicensePath, mode: 0o644, content: license },
   ];
-  for (const each of resolveDependencies(packageRoot, names))
+  for (const each of resolveDependencies(packageRoot))
     files.push(...(await packageFiles(each, cpuOf(architecture), options)));
   return { architecture, nodeVersion, files: [...new Map(files.map((file) => [file.path, file])).values()] };
 }
