@@ -10,6 +10,7 @@ import { portalFolder, runFolder } from '../../dir/layout.ts';
 import { chownTree, foreignOwner } from '../../dir/ownership.ts';
 import { mayBeAlive, type ProcessIdentity, processIdentity } from '../../dir/process-identity.ts';
 import { readProcessRecord } from '../../dir/process-records.ts';
+import { tlsHandshake } from '../../members/client/handshake.ts';
 import { ownCode } from '../../members/packaging/contents.ts';
 import { spawnDetached, stopProcess } from '../../members/runtime/processes.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -62,6 +63,14 @@ async function runsOtherBuild(dir: string): Promise<boolean> {
   return record?.codeId !== ownCode().codeId;
 }
 
+/** Includes the connection's error, such as a failed lookup, which the portal's own log can't show. */
+async function describeNoResponse({ plan: { portal }, signal }: Workspace): Promise<string> {
+  const what = 'it does not respond at portal.host';
+  if (portal === undefined || portal.url !== undefined) return what;
+  const { error } = await tlsHandshake({ endpoint: { host: portal.host, port: portal.port }, signal });
+  return error === undefined ? what : `${what}: ${error.message || error.code}`;
+}
+
 /**
  * Starts the portal in the background, or restarts it if it runs another build, and waits until it responds. The caller
  * must hold DIR's lock.
@@ -86,9 +95,9 @@ export async function startBackgroundPortal(workspace: Workspace): Promise<void>
   const identity = processIdentity(child.pid ?? 0);
   await replaceFile(recordPath(dir), JSON.stringify({ ...identity, codeId: ownCode().codeId }), privateMode);
   if (await waitForPortal(workspace, () => mayBeAlive(identity))) return;
-  await stopBackgroundPortal(dir);
+  const noResponse = await describeNoResponse(workspace).finally(() => stopBackgroundPortal(dir));
   const { buffer, bytesRead } = await log.read({ position: size });
-  const [, reason = 'it does not respond at portal.host', hint = `its log is ${portalLogPath(dir)}`] =
+  const [, reason = noResponse, hint = `its log is ${portalLogPath(dir)}`] =
     /^error: (.*)(?:\nhint: (.*))?/m.exec(buffer.toString('utf8', 0, bytesRead)) ?? [];
   throw new WizardError('not-running', `the portal did not start: ${reason}`, { hint });
 }
