@@ -31,6 +31,7 @@ for (const [steps, expected] of [
   ['revoke ann write:a', 'read:a write:b'],
   ['edit-revoke ann red', 'read:a write:a write:b'],
   ['edit-rename red; revoke ann red; apply', 'write:b'],
+  ['edit-right trail read:a; revoke ann red; apply', 'write:b'],
   ['hand-revoke ann red; hand-grant ann blue', 'read:b write:b'],
   ['hand-revoke ann red; apply', 'read:a write:a write:b'],
   ['remove ann; add ann root -', ''],

@@ -141,6 +141,32 @@ export function impliedDate({ applied }: Model, user: string, grant: string): nu
   return grants.get(grant) ?? (grants.size === 0 ? never : Math.max(...grants.values()));
 }
 
+/** The hour until which a plan gives a user a right. */
+const endOfRight = (plan: Plan, user: string, right: string): number =>
+  Math.max(
+    0,
+    ...[...(plan.users.get(user) ?? [])].map(([grant, end]) => (rightsOf(plan, grant).includes(right) ? end : 0)),
+  );
+
+function undoPendingRight({ applied, edited }: Model, user: string, role: string, right: string): void {
+  const held = applied.users.get(user)?.get(role);
+  if (held === undefined) edited.users.get(user)?.delete(role);
+  else if (applied.roles.get(role)?.has(right)) edited.users.get(user)?.set(role, held);
+  else edited.roles.get(role)?.delete(right);
+}
+
+/** Undoes the pending edits that would give back what a command has just taken. */
+export function keepWithdrawn(before: Plan, model: Model): void {
+  const { applied, edited, hour } = model;
+  for (const [user, grants] of edited.users)
+    for (const right of grantableRights) {
+      const end = Math.max(hour, endOfRight(applied, user, right));
+      if (endOfRight(before, user, right) <= end) continue;
+      for (const [role, until] of grants)
+        if (until > end && edited.roles.get(role)?.has(right)) undoPendingRight(model, user, role, right);
+    }
+}
+
 export function removeUser(model: Model, user: string): void {
   for (const { users } of bothPlans(model)) users.delete(user);
   model.byHand.delete(user);
