@@ -48,6 +48,8 @@ export interface Model {
   readonly byHand: Map<string, Map<string, boolean>>;
   /** By `KIND USER`, the last step that has ended such secrets. */
   readonly ended: Map<string, number>;
+  /** By user, the latest date of the temporary roles that they have lost last. */
+  readonly lostDates: Map<string, number>;
   /** By user, the last step that has issued a further certificate. */
   readonly issued: Map<string, number>;
   /** `KIND USER STEP` of the secrets that were revoked by their serial numbers. */
@@ -83,6 +85,7 @@ export const initialModel = (hasPortal: boolean): Model => ({
   hasEdits: false,
   byHand: new Map([[outsider, new Map([['blue', true]])]]),
   ended: new Map(),
+  lostDates: new Map(),
   issued: new Map(),
   revokedAlone: new Set(),
   group: undefined,
@@ -165,6 +168,15 @@ export function keepWithdrawn(before: Plan, model: Model): void {
       for (const [role, until] of grants)
         if (until > end && edited.roles.get(role)?.has(right)) undoPendingRight(model, user, role, right);
     }
+}
+
+export function noteLostDates(before: Plan, { applied, lostDates }: Model): void {
+  for (const [user, grants] of before.users) {
+    const kept = applied.users.get(user);
+    const lost = [...grants].flatMap(([grant, until]) => (until === never || kept?.has(grant) ? [] : until));
+    if (kept === undefined) lostDates.delete(user);
+    else if (lost.length > 0) lostDates.set(user, Math.max(...lost));
+  }
 }
 
 export function removeUser(model: Model, user: string): void {

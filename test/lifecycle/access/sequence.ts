@@ -4,7 +4,7 @@ import { formatStep, parseSteps, type Step } from '../sequence.ts';
 import { otherCommands } from './commands.ts';
 import { edits } from './edits.ts';
 import { events } from './events.ts';
-import { initialModel, keepWithdrawn, type Model } from './model.ts';
+import { initialModel, keepWithdrawn, type Model, noteLostDates } from './model.ts';
 import { type Operation, variants } from './operation.ts';
 import { userCommands } from './user-commands.ts';
 import type { Setup } from './world.ts';
@@ -56,6 +56,7 @@ export const isPossible = (model: Model, step: AccessStep, previous: AccessStep 
 export function modelAfter(model: Model, step: AccessStep, effect = operations[step.name].effect): Model {
   const next = { ...structuredClone(model), step: model.step + 1 };
   effect(next, operandsOf(step));
+  noteLostDates(model.applied, next);
   if (next.hasEdits) keepWithdrawn(model.applied, next);
   next.hasEdits ||= step.name in edits;
   return next;

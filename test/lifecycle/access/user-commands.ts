@@ -64,6 +64,19 @@ function addWithOwnKey(model: Model, args: Args): void {
   model.ownKeys.add(args[0] ?? '');
 }
 
+const granting =
+  (dateOf: typeof impliedDate) =>
+  (model: Model, [user = '', list = '', date = '']: Args): void =>
+    addUser(
+      model,
+      user,
+      list.split('+').map((grant) => [grant, hourOf(model, date) ?? dateOf(model, user, grant)] as const),
+    );
+
+/** A user without roles stays temporary, if the roles that they have lost last were. */
+const dateOfSuspended = (model: Model, user: string, grant: string): number =>
+  (grantsOf(model, user).size === 0 ? model.lostDates.get(user) : undefined) ?? impliedDate(model, user, grant);
+
 /** A shared role that has the right is replaced by its other rights. */
 function revokeRight(model: Model, user: string, right: string): void {
   for (const [grant, until] of [...grantsOf(model, user)]) {
@@ -162,12 +175,10 @@ export const userCommands = {
     writes: 11,
     variants: ['library'],
     choices: (model) => combine(users(model), grantLists(model), dates),
-    effect(model, [user = '', list = '', date = '']) {
-      const grants = list.split('+').map((grant) => [grant, hourOf(model, date) ?? impliedDate(model, user, grant)]);
-      addUser(model, user, grants as [string, number][]);
-    },
+    effect: granting(impliedDate),
+    otherEffect: granting(dateOfSuspended),
     mayRefuse: (model, [user = '', list = '', date]) =>
-      date === '-' && list.split('+').some((grant) => impliedDate(model, user, grant) < model.hour),
+      date === '-' && list.split('+').some((grant) => dateOfSuspended(model, user, grant) < model.hour),
     line: (world, [user = '', list = '', date = '']) => [
       ...['user', 'grant', user, ...rolesIn(world, list)],
       ...rightOptions(rightsIn(list)),
