@@ -1,6 +1,6 @@
 // DIR/run/NAME.pid: the process of a member that was started here.
 
-import { realpath } from 'node:fs/promises';
+import { realpath, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listFolder, pathExists, privateMode, readTextIfPresent, removeIfPresent, replaceFile } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
@@ -148,3 +148,6 @@ export async function membersWithPidFiles(dir: string): Promise<readonly string[
  * the member should not stay stopped.
  */
 export const restartRecord = (dir: string): string => join(dir, runFolder, 'restarting');
+
+/** Keeps later commands from finishing an interrupted restart. */
+export const forgetRestart = (dir: string): Promise<void> => rm(restartRecord(dir), { force: true });

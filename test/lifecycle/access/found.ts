@@ -12,4 +12,5 @@ export const foundSequences: Readonly<Record<string, string>> = {
   'members do not start with withdrawn access': 'included 1: down; role-revoke trail write:b; up',
   'a restore of a stopped cluster revives no password': 'included 1: hand-passwd; down; restore',
   'a killed restart of the only member is finished': 'etcd 1: restart kill@4',
+  'a grant finishes the restart in which it was killed': 'etcd 1: remove ann no-restart; add-like ann bob 1h kill@8',
 };

@@ -82,7 +82,6 @@ test('an operation that a program calls waits for DIR as a command does', async 
       confirmWarnings: async () => {},
       confirmFinish: nothing,
       syncPortal: nothing,
-      resumeRestart: nothing,
       finish: false,
     }),
     createCaCsr(workspace, plan),

@@ -1,6 +1,7 @@
 // `quorate down MEMBER…`: stops some of the members on this machine, while the others keep serving.
 
 import { withLock } from '../../dir/lock.ts';
+import { forgetRestart } from '../../dir/pid-files.ts';
 import type { ObservedState } from '../../members/rollout/model.ts';
 import { observeCluster } from '../../members/rollout/observe.ts';
 import { canStop, hasQuorum } from '../../members/rollout/quorum.ts';
@@ -38,13 +39,14 @@ async function requireQuorumWithout(workspace: Workspace, names: readonly string
  * @returns The names of those that were running.
  * @throws {@link WizardError} `unhealthy` if the other members would lose their quorum, unless `force` is set.
  */
-export function stopNamedMembers(
+export async function stopNamedMembers(
   workspace: Workspace,
   members: readonly Member[],
   force: boolean,
 ): Promise<readonly string[]> {
   const { plan, dir } = workspace;
   const names = members.map(({ name }) => name);
+  if (members.length === plan.members.length) await forgetRestart(dir);
   if (force || members.length === plan.members.length) return stopMembers(dir, names);
   // Without the lock, two commands could each count on the member that the other one stops.
   return withLock(dir, workspace, async () => {

@@ -1,8 +1,13 @@
 import assert from 'node:assert';
-import { rm } from 'node:fs/promises';
 import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import type { Variables } from '#templates';
-import { readMemberPid, requireLocalPids, restartRecord, usesOldDirPath } from '../../../dir/pid-files.ts';
+import {
+  forgetRestart,
+  readMemberPid,
+  requireLocalPids,
+  restartRecord,
+  usesOldDirPath,
+} from '../../../dir/pid-files.ts';
 import type { Session } from '../../../dir/session.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
@@ -222,7 +227,7 @@ export class LocalDriver implements RolloutDriver {
       await startMember(dir, name, { ...launch, environment: { ...launch.environment, ...variables } }),
     );
     if (kind === 'restart') await rememberMembers(dir, [member]);
-    await rm(restartRecord(dir), { force: true });
+    await forgetRestart(dir);
   }
 
   async #archive({ name }: Member, folder: DataFolder): Promise<void> {

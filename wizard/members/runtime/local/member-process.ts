@@ -5,6 +5,7 @@ import { ensureFolder, privateMode } from '#pki';
 import { runFolder } from '../../../dir/layout.ts';
 import { chownTree, foreignOwner } from '../../../dir/ownership.ts';
 import {
+  forgetRestart,
   isStopping,
   membersWithPidFiles,
   recordPid,
@@ -142,5 +143,6 @@ export async function stopMembers(dir: string, names: readonly string[]): Promis
 export async function stopAllMembers(dir: string): Promise<readonly string[]> {
   // The process comes first, because it may be about to start a member that it has stopped.
   await stopEndDateProcess(dir);
+  await forgetRestart(dir);
   return stopMembers(dir, await membersWithPidFiles(dir));
 }

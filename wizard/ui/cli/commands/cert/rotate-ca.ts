@@ -12,7 +12,6 @@ import {
 } from '../../../../dir/rotation-stage.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { requireNoMissingUsers } from '../../../../operations/credentials/missing-users.ts';
-import { resumeRestart } from '../../../../operations/local/resume-restart.ts';
 import { cancelCaRotation } from '../../../../operations/rotation/cancel.ts';
 import { readLeakedPasswords } from '../../../../operations/rotation/passwords.ts';
 import { runCaRotation } from '../../../../operations/rotation/rotate.ts';
@@ -96,7 +95,6 @@ export async function rotateCa(session: Context, given: Options<'cert rotate-ca'
       lockedOut = await confirmFinish(context, given, plan);
     },
     syncPortal: () => syncPortalRecords(plan, dir, now()),
-    resumeRestart: () => resumeRestart(openWorkspace(context, plan)),
   }).finally(async () => {
     if ((await readProgress()) !== before) await recordApplied(context);
   });
@@ -126,7 +124,6 @@ async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: 
   const cancelled = await cancelCaRotation({
     ...openWorkspace(context, plan),
     syncPortal: () => syncPortalRecords(plan, dir, now()),
-    resumeRestart: () => resumeRestart(openWorkspace(context, plan)),
     async confirmCancel(hasNewKits) {
       if (!hasNewKits) return;
       terminal.endProgress();
