@@ -125,10 +125,11 @@ export function endSecrets(
 /** A command makes its change in the applied plan and in the file. */
 export const bothPlans = ({ applied, edited }: Model): readonly Plan[] => [applied, edited];
 
-/** A pending edit of the same role outlasts a grant. */
+/** A pending edit of the same role outlasts a grant, unless it only adds the role, without a date. */
 export function grantRole({ applied, edited, byHand }: Model, user: string, role: string, until: number): void {
   const [recorded, written] = [applied.users.get(user), edited.users.get(user)];
-  if (written?.get(role) === recorded?.get(role)) written?.set(role, until);
+  if ([recorded?.get(role), ...(recorded?.has(role) ? [] : [never])].includes(written?.get(role)))
+    written?.set(role, until);
   recorded?.set(role, until);
   byHand.get(user)?.delete(role);
 }
