@@ -15,8 +15,10 @@ interface Finding {
 
 const pauseMs = 1_000;
 
+/** Pods run `etcd-3.5`. */
 const isOfEtcdInPath = ({ code, what }: Finding): boolean =>
-  code === 'version-flawed' && what.startsWith(`etcd ${versionOfEtcd()} `);
+  code === 'version-flawed' &&
+  [versionOfEtcd(), versionOfEtcd('etcd-3.5')].some((version) => what.startsWith(`etcd ${version} `));
 
 /** Runs `doctor --json`. The findings and the exit code omit that the etcd in PATH is flawed. */
 export async function runDoctor(run: RunCommand, ...options: readonly string[]): Promise<Ended> {
