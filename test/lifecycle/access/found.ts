@@ -13,4 +13,5 @@ export const foundSequences: Readonly<Record<string, string>> = {
   'a restore of a stopped cluster revives no password': 'included 1: hand-passwd; down; restore',
   'a killed restart of the only member is finished': 'etcd 1: restart kill@4',
   'a grant finishes the restart in which it was killed': 'etcd 1: remove ann no-restart; add-like ann bob 1h kill@8',
+  'a killed passwd loses no role': 'included 1: hand-grant bob red; passwd bob kill@7; revoke bob blue',
 };
