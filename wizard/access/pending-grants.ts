@@ -126,12 +126,20 @@ class Withdrawal {
     if (isEmpty(returning)) return;
     const applied = this.#ours.holders.get(path);
     const isHeld = rolesOf(applied).includes(role);
-    if (isHeld || (!hasLostRole && this.#isOnlyPending(role, returning))) this.#narrow(role, returning);
+    const keepsRole = !hasLostRole || this.#givesKeptAccess(path, holder, role);
+    if (isHeld || (keepsRole && this.#isOnlyPending(role, returning))) this.#narrow(role, returning);
     // A group that a pending edit gives an existing role is no successor of anything.
     if (isEmpty(findReturning()) || holder.name === undefined) return;
     if (!isHeld) holder.roles = itemsOf(holder.roles).filter((each) => each !== role);
     setDate(holder, role, isHeld ? dateOf(applied, role) : undefined);
     this.paths.add(`${path}.${isHeld ? 'until' : 'roles'}`);
+  }
+
+  /** Whether only this role gives some of the access that the command leaves to the holder, as a renamed one does. */
+  #givesKeptAccess(path: string, holder: Fields, role: string): boolean {
+    const kept = intersectPermissions(this.#merged.rightsOf(role), this.#ours.rightsUntil(path, endOf(this.#now)));
+    const others = rolesOf(holder).flatMap((other) => (other === role ? [] : [this.#merged.rightsOf(other)]));
+    return !coversPermissions(others.reduce(unionPermissions, noPermissions), kept);
   }
 
   /** Whether the role is new, and none of its holders would lose applied access together with these permissions. */

@@ -58,6 +58,12 @@ const cases: Readonly<Record<string, readonly [base: string, ours: string, their
     `${a}; o: read /o/, read /a/, read /p/; @ann: a, o`,
     `${a}; o: read /o/, read /p/; @ann: o`,
   ],
+  'which the user keeps if it was renamed too': [
+    `${a}; o: read /o/; @ann: a, o`,
+    `${a}; o: read /o/; @ann: o`,
+    `${a}; p: read /o/, read /a/; @ann: a, p`,
+    `${a}; p: read /o/; @ann: p`,
+  ],
   'a renamed role loses the revoked permission': [
     `${a}; @ann: a, root`,
     'a: read /a/; @ann: a, root',
