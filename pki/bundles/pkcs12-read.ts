@@ -65,11 +65,14 @@ function explainFailure(
   // Node.js quotes a password that is an invalid argument.
   const cause = new Error(code === 'ERR_INVALID_ARG_VALUE' ? code : message);
   if (passwordErrors.test(code)) {
+    const details = { where, secret: 'password', cause };
     const hint = 'enter it at a terminal, or use --password-fd N or --password-env NAME';
-    const details = { where, secret: 'password', hint, cause };
     return password === undefined
-      ? new PkiError('passphrase-needed', `${where} is encrypted, and there is no password`, details)
-      : new PkiError('passphrase-wrong', `incorrect password for ${where}`, details);
+      ? new PkiError('passphrase-needed', `${where} is encrypted, and there is no password`, { ...details, hint })
+      : new PkiError('passphrase-wrong', `incorrect password for ${where}`, {
+          ...details,
+          hint: 'use the password that was chosen when the file was exported',
+        });
   }
   if (code === 'ERR_CRYPTO_UNSUPPORTED_OPERATION') {
     const hint = `convert it, and use ca.pem as certificate and key: openssl pkcs12 -legacy -in ${shellWord(where)} -out ca.pem`;

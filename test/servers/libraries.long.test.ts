@@ -33,7 +33,7 @@ onServersWith('apt-get', 'dpkg-deb').test('libatomic is listed and installed, or
   await copyInstaller(admin, first, 'install.sh');
   await t.throwsAsync(first.run('sh install.sh'), { message: /nothing was changed.*apt-get install libatomic1\n/s });
   t.regex(await admin.runOk('deploy', '--dry-run'), /1\. m1: install the package libatomic1, upload and test release/);
-  const failure = /can't install libatomic1.*Unable to locate package.*as root: apt-get install libatomic1;/s;
+  const failure = /can't install libatomic1.*Unable to locate package.*a source for apt-get/s;
   t.regex(await refused(t, admin, 'deploy', '--yes'), failure);
   t.is(await first.run('ls /opt; ls /etc | grep quorate || true'), '');
 

@@ -89,7 +89,8 @@ export function formatEndDate(until: NonNullable<Expiry>): string {
 export type EndDateFormat = typeof formatEndDate;
 
 function expiryHint(value: string): string {
-  if (/^\d{4}-\d\d-\d\d$/.test(value)) return 'the calendar has no such day; write YEAR-MONTH-DAY';
+  const [day] = /^\d{4}-\d\d-\d\d/.exec(value) ?? [];
+  if (day !== undefined && !isCalendarDay(day)) return 'the calendar has no such day; write YEAR-MONTH-DAY';
   const examples = 'examples: 2030-01-31, 2030-01-31T18:00+01:00';
   return /\d:\d\d/.test(value) ? `a time needs its zone; ${examples}` : examples;
 }

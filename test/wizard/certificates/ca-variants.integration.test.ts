@@ -4,7 +4,8 @@ import { engineOfRow } from '../../support/engines.ts';
 import { temporaryFolder } from '../../support/folders.ts';
 import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
 import { plannedCluster } from '../../support/local-cluster.ts';
-import { runHere } from '../../support/quorate.ts';
+import { execute } from '../../support/programs.ts';
+import { quorate, runHere } from '../../support/quorate.ts';
 import { requires } from '../../support/required-tools.ts';
 import { createHierarchy, signRequest } from './ca-hierarchy.ts';
 import { runUnderCa } from './ca-trial.ts';
@@ -47,6 +48,18 @@ test('init, adopt and a rotation refuse the same CA as an import', async (t) => 
     t.not(code, 0);
   }
   t.false(existsSync(join(newDir, 'pki')) || existsSync(cluster.at('pki-next')));
+});
+
+test('the hint of init for an encrypted PKCS#12 file works', async (t) => {
+  const folder = temporaryFolder(t);
+  const { certificate, key, issuers } = createHierarchy(folder, windowsVariant);
+  const [file, dir] = [join(folder, 'ca.p12'), join(folder, 'new')];
+  const contents = ['-in', certificate, '-inkey', key, '-certfile', issuers];
+  await execute('openssl', ['pkcs12', '-export', ...contents, '-out', file, '-passout', 'pass:short']);
+  const { stderr } = await quorate(['init', '--yes', '--ca-cert', file, '--dir', dir]);
+  const [, words = ''] = /quorate (cert ca-import .*?);/.exec(stderr) ?? [];
+  t.like(await quorate(words.split(' '), '', { NAME: 'short' }), { code: 0 }, stderr);
+  t.true(existsSync(join(dir, 'pki/ca.key')));
 });
 
 test('a signed request is checked as the first CA, as its renewal and as its successor', async (t) => {

@@ -7,9 +7,23 @@ import { findPlanConflicts, withNeededPeerDomain } from '../../certificates/ca-c
 import { pkiFolder } from '../../dir/layout.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import type { Hint } from '../../util/errors/hints.ts';
 import type { Context } from '../cli/command.ts';
 import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.ts';
 import type { CaFiles, CheckedCa } from '../cli/prompts/machine-facts.ts';
+
+/** The error's own hint may name options of `cert ca-import`, which `init` lacks. */
+function hintForInit({ code, details, hint }: PkiError, { certificate }: CaFiles): Hint | undefined {
+  if (code === 'passphrase-needed' && details.secret === 'password')
+    return [
+      {
+        text: 'enter it at a terminal, or first run',
+        command: ['cert', 'ca-import', certificate, '--password-env', 'NAME'],
+      },
+      { text: 'and then omit --ca-cert' },
+    ];
+  return hint?.replace('--root needs', "the CA certificate's file also needs");
+}
 
 /**
  * Opens the user's CA, and checks that it can issue the plan's certificates. Changes nothing.
@@ -31,9 +45,7 @@ export async function checkOwnCa(context: Context, files: CaFiles, plan: Plan): 
     return { certificates, key, isEncrypted: passphrase !== undefined };
   } catch (error) {
     if (!(error instanceof PkiError)) throw error;
-    // Reword the hint, because `--root` is an option of `cert ca-import`, not of `init`.
-    const hint = error.hint?.replace('--root needs', "the CA certificate's file also needs");
-    throw new WizardError('answer-refused', error.message, { hint, cause: error });
+    throw new WizardError('answer-refused', error.message, { hint: hintForInit(error, files), cause: error });
   }
 }
 

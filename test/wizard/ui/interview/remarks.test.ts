@@ -18,6 +18,7 @@ const rows: readonly (readonly [question: Question | undefined, typed: string, r
   [endDate, 'soon', /^rejected: .*, 30d, never$/],
   [endDate, '30', /^rejected: 30 has no unit; for days, type 30d$/],
   [endDate, '2099-02-30', /^rejected: .*the calendar has no such day/],
+  [endDate, '2099-02-30T10:00Z', /^rejected: .*the calendar has no such day/],
   [endDate, '03.02.2099', /^rejected: .* is not a date; examples/],
   [endDate, '2099-02-03 18:00', /^rejected: .*a time needs its zone/],
 ];

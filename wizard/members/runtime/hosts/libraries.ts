@@ -70,7 +70,7 @@ export async function installPackages(
     if (!(cause instanceof WizardError) || cause.code !== 'host-failed' || cause.details.code === 255) throw cause;
     const missing = missingLibraries.map((library) => `the library ${library} is missing`).join(', ');
     const what = `${missing}, and ${packageManager} can't install ${packages.join(', ')}; no member was changed:\n  ${cause.message.replaceAll('\n', '\n  ')}`;
-    const hint = `on the host of ${name}, as root: ${installCommand(packageManager, packages)}; then run the same command again`;
+    const hint = `give the host of ${name} a source for ${packageManager}, or copy the package there and install it; then run the same command again`;
     throw new WizardError('host-unfit', what, { hint, cause });
   }
   report.say(`installed ${packages.join(', ')} on the host of ${name}`);
