@@ -11,7 +11,7 @@ import { openHistoryFile } from '../../access/history/file.ts';
 import { Journal, journalFolderIn } from '../../access/records/journal.ts';
 import { recordedRoster } from '../../access/records/roster.ts';
 import { kitFiles, runFolder } from '../../dir/layout.ts';
-import { requireLocalPids } from '../../dir/pid-files.ts';
+import { isStopping, requireLocalPids } from '../../dir/pid-files.ts';
 import { recordApplied } from '../../dir/record-write.ts';
 import type { UpOptions } from '../../members/runtime/local/checks.ts';
 import { LocalDriver } from '../../members/runtime/local/driver.ts';
@@ -121,10 +121,14 @@ export async function withdrawBeforeStart(
 ): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
   if (runtime.driver.control !== 'processes') return;
-  const pids = await requireLocalPids(
-    dir,
-    plan.members.map(({ name }) => name),
+  const pids = new Map(
+    await requireLocalPids(
+      dir,
+      plan.members.map(({ name }) => name),
+    ),
   );
+  // A killed command may have left hidden members, which have not got DIR's access.
+  for (const name of pids.keys()) if (await isStopping(dir, name)) pids.delete(name);
   const members = plan.members.filter(({ name }) => pids.has(name) || starting.includes(name));
   const needed = quorumSize(plan.members.length);
   if (pids.size >= needed || members.length < needed || !(await mayHaveEndedAccess(workspace))) return;
