@@ -14,4 +14,8 @@ export const foundSequences: Readonly<Record<string, string>> = {
   'a killed restart of the only member is finished': 'etcd 1: restart kill@4',
   'a grant finishes the restart in which it was killed': 'etcd 1: remove ann no-restart; add-like ann bob 1h kill@8',
   'a killed passwd loses no role': 'included 1: hand-grant bob red; passwd bob kill@7; revoke bob blue',
+  'a reset replaces a password that is newer than the certificates':
+    'included 1: revoke-cert ann key-compromise; reset ann',
+  'a killed recovery starts no member with withdrawn access':
+    'etcd 1: down; edit-right blue read:b; apply-stopped; recover kill@5',
 };

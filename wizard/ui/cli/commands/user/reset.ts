@@ -94,7 +94,7 @@ export async function userResetCommand(context: Context, given: Options<'user re
   const workspace = await readWorkspace(context);
   const way = await findWay(workspace, name);
   if (way === 'kit') await refusePendingKeyTypes(workspace);
-  const selection = await selectCertificates(workspace, name, way);
+  const selection = { ...(await selectCertificates(workspace, name, way)), resetUser: name };
   const question = `Revoke all certificates and any password in the kits of ${name}? This can't be undone.`;
   await requireConfirmation(context, given, question, 'nothing was revoked');
   terminal.holdMessages();
