@@ -1,4 +1,4 @@
-// The import directions (docs/internals/architecture.md). `npm run check` fails on any import of a higher layer.
+// The import directions (internals/architecture.md). `npm run check` fails on any import of a higher layer.
 const matching = (path) => ({ path });
 const only = (name, from, allowed, comment) => ({
   name,

@@ -46,5 +46,5 @@ const errors = [
   ...summary.violations.map(({ from, to, rule }) => `${from} imports ${to}: ${comments.get(rule.name)}`),
   ...findCycles(importsBetweenEntries(modules)).map((cycle) => `folders form a cycle: ${cycle.join(' → ')}`),
 ];
-for (const error of errors) process.stderr.write(`error: ${error} (docs/internals/architecture.md)\n`);
+for (const error of errors) process.stderr.write(`error: ${error} (internals/architecture.md)\n`);
 process.exitCode = errors.length > 0 ? 1 : 0;

@@ -6,7 +6,7 @@ import { manualPath } from '../wizard/version.ts';
 import { findDeadLinks } from './support/markdown.ts';
 
 const top = fileURLToPath(new URL('../', import.meta.url));
-const folders = ['docs', 'bench', 'cluster', 'pki', 'templates', 'test', 'wizard'];
+const folders = ['docs', 'bench', 'cluster', 'internals', 'pki', 'templates', 'test', 'wizard'];
 
 function pages(): readonly string[] {
   const below = folders.flatMap((folder) =>
@@ -25,7 +25,7 @@ test('links between the pages lead to files and headings that exist', (t) => {
   t.deepEqual(findDeadLinks(top, pages()), []);
 });
 
-for (const page of ['docs/internals/architecture.md', 'test/guards.md'])
+for (const page of ['internals/architecture.md', 'test/guards.md'])
   test(`the functions that ${page} names are where it says`, (t) => {
     const text = readFileSync(join(top, page), 'utf8').replace(/\s+/g, ' ');
     const named = [...text.matchAll(/`(#?\w+)` \(`([\w/.-]+\.ts)`\)/g)].map(([, name = '', file = '']) => ({
@@ -53,7 +53,7 @@ test('the pages that hints name exist', (t) => {
 });
 
 test('the source files and folders that pages name exist', (t) => {
-  const sourcePath = /`((?:bench|cluster|scripts|templates|test|wizard)\/[\w/.-]*(?:\/|\.ts|\.mjs|\.md))`/g;
+  const sourcePath = /`((?:bench|cluster|internals|scripts|templates|test|wizard)\/[\w/.-]*(?:\/|\.ts|\.mjs|\.md))`/g;
   const missing = pages()
     .filter((page) => !['CHANGELOG.md', 'test/conformance/README.md'].includes(page))
     .flatMap((page) => {

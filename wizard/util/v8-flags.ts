@@ -1,4 +1,4 @@
-// The V8 flags of members. docs/internals/decisions.md has the measurements.
+// The V8 flags of members. internals/decisions.md has the measurements.
 
 import { setFlagsFromString } from 'node:v8';
 
