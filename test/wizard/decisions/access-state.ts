@@ -34,7 +34,7 @@ export interface Given {
   /** Where the store differs from the plan. Null for what it lacks. */
   readonly storedRoles?: ByName<string | readonly Permission[] | null>;
   readonly storedUsers?: ByName<string | null>;
-  readonly events?: readonly Omit<NewAccessEvent, 'by'>[];
+  readonly events?: readonly (Omit<NewAccessEvent, 'by'> & { readonly by?: string })[];
   readonly removed?: readonly string[];
   /** The users whom the portal manages. */
   readonly people?: readonly string[];
@@ -106,7 +106,7 @@ export function stateOf(given: Given): AccessState {
     dates: plannedEndDates(access.users),
     ...(given.people && { people: new Map(given.people.map((name) => [name, []])) }),
   };
-  const events = (given.events ?? []).map((event) => ({ ...event, by: 'admin' }));
+  const events = (given.events ?? []).map((event) => ({ by: 'admin', ...event }));
   const history = stampEvents([], events, new Date('2029-01-01'));
   const facts = {
     plan: planFacts(access, store),

@@ -7,6 +7,7 @@ import {
   type RestoreFacts,
   stoppedAccess,
 } from '../../../wizard/access/desired/restored.ts';
+import { unknownAuthor } from '../../../wizard/access/history/events.ts';
 import type { PortalUser } from '../../../wizard/access/records/people.ts';
 import { unsetRevision } from '../../../wizard/dir/password-record.ts';
 import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
@@ -81,6 +82,8 @@ const granted = (user: string, role: string, source: 'store' | 'sign-in' | 'plan
   ({ kind: 'granted', user, role, source }) as const;
 const changed = (role: string, text: string) =>
   ({ kind: 'role-changed', user: '', role, ranges: permissionsIn(text).map(fromPlanPermission) }) as const;
+const revoked = { kind: 'revoked', user: 'ann', role: 'team' } as const;
+const temporary = { ...granted('ann', 'team', 'plan'), until: '2029-02-01T00:00:00.000Z' };
 const replaced = { kind: 'password-replaced', user: 'old' } as const;
 const recorded = (revision: number, hash = 'new') => ({
   recordedPasswords: byName([{ name: 'old', hash, at: '2029-06-01T00:00:00.000Z', revision }]),
@@ -317,9 +320,29 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
     {
       ...stopped,
       storedUsers: { ann: null },
-      events: [...stopped.events, { kind: 'revoked', user: 'ann', role: 'team' }],
+      events: [...stopped.events, { ...revoked, by: unknownAuthor }],
     },
     '',
+  ],
+  'stopped: so does a revocation with etcdctl': [
+    { ...stopped, storedUsers: { ann: '' }, events: [...stopped.events, { ...revoked, by: unknownAuthor }] },
+    'ann',
+  ],
+  'stopped: a role that Quorate had revoked is added if the plan has it again': [
+    { ...stopped, storedUsers: { ann: '' }, events: [...stopped.events, revoked] },
+    'ann team',
+  ],
+  'stopped: so is one that had expired': [
+    { ...stopped, storedUsers: { ann: '' }, events: [temporary, { ...temporary, kind: 'expired' }] },
+    'ann team',
+  ],
+  'stopped: also before the history has recorded the expiry': [
+    { ...stopped, storedUsers: { ann: '' }, events: [temporary] },
+    'ann team',
+  ],
+  'stopped: a new date gives back no role that was revoked with etcdctl before the old one': [
+    { ...stopped, storedUsers: { ann: '' }, events: [{ ...temporary, until: '2099-01-01T00:00:00.000Z' }] },
+    'ann',
   ],
   'stopped: a user without a history keeps the password from etcdctl': [
     { stopped: [], passwords: { ann: 'new' }, facts: kit },

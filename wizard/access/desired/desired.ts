@@ -104,7 +104,7 @@ function unloggedGrants(user: ResolvedUser, kept: readonly string[], { facts, fi
   if (!(isExact(filter) || filter.revoked?.has(name)) || facts.log.users.size === 0) return [];
   const isLogged = (role: string): boolean =>
     [...logged.open, ...grants].some((grant) => grant.role === role) ||
-    (isBehind ? logged.ended.has(role) : logged.ended.get(role) === 'request');
+    (isBehind ? logged.ended.has(role) : logged.ended.get(role)?.source === 'request');
   return (facts.store.users.get(name) ?? [])
     .filter((role) => !kept.includes(role) && !isLogged(role))
     .map((role) => ({ kind: 'granted', user: name, role, source: 'store', by: unknownAuthor }));
@@ -155,7 +155,7 @@ function isRevoked(user: ResolvedUser, role: string, { facts, filter }: Context)
   if (grants.some((grant) => grant.role === role) || (open !== undefined && hasEnded(open, facts.now))) return true;
   // Always revoke a requested role that has ended, unless the user was created by a request. Only such users have a
   // record that shows whether the revocation has already reached the store.
-  if (claim?.owner !== 'request' && logged.ended.get(role) === 'request') return true;
+  if (claim?.owner !== 'request' && logged.ended.get(role)?.source === 'request') return true;
   if (!isKnown) return false;
   if (isBehind) {
     const isDirect =

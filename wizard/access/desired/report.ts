@@ -50,7 +50,7 @@ function heldRole(facts: AccessFacts, user: ResolvedUser, role: string): RoleRep
     return { ...grant, state: hasEnded(grant, now) ? 'overdue' : isUnverified ? 'unverified' : 'active' };
   }
   const open = logged.open.find((each) => each.role === role);
-  const last = logged.ended.get(role);
+  const last = logged.ended.get(role)?.source;
   const source = (open?.source ?? (isBehind || last === 'request' ? last : undefined) ?? 'store') as GrantSource;
   if (source !== 'store') return { role, source, until: open?.until, state: 'overdue' };
   const until = open?.until ?? storedEndDate(facts, user.name, role);

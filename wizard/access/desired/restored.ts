@@ -10,12 +10,12 @@ import {
   subtractPermissions,
   toEffectivePermissions,
 } from '../../members/client/permissions.ts';
-import type { AccessHistory } from '../history/events.ts';
+import { type AccessHistory, unknownAuthor } from '../history/events.ts';
 import { asStale, isFromAccessRequest, type PortalUser } from '../records/people.ts';
 import type { UsersAndRoles } from '../users-and-roles.ts';
 import { desiredAccess, existsAmong } from './desired.ts';
 import { type AccessFacts, byName, type PlanFacts, type Removal, type SiteFacts } from './facts.ts';
-import { isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser } from './user.ts';
+import { hasEnded, isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser } from './user.ts';
 
 /** The access in a snapshot, in a running cluster, or in restored data. */
 export interface AccessCopy extends UsersAndRoles {
@@ -192,6 +192,16 @@ function rolesStillThere(facts: RestoreFacts, stopped: AccessCopy, wanted: Acces
 }
 
 /**
+ * Whether a role that the data lacks was revoked with etcdctl: the history has its grant, and neither an administrator
+ * nor its date has ended it.
+ */
+function wasRevokedDirectly({ logged, removal }: ResolvedUser, role: string, now: Date): boolean {
+  const last = logged.open.find((grant) => grant.role === role) ?? logged.ended.get(role);
+  if (last === undefined || !isAfterRemoval(removal, last.from)) return false;
+  return last.to === undefined ? !hasEnded(last, now) : last.endedBy === unknownAuthor;
+}
+
+/**
  * Returns the access of a stopped cluster, with the changes that DIR has got since it stopped.
  *
  * What DIR has withdrawn is withdrawn. What the plan has and the data lacks is added only if the history says that
@@ -212,12 +222,12 @@ export function stoppedAccess(
     const user = resolveUser(about, name, () => true);
     const { logged, removal } = user;
     if (removal !== undefined && !isManaged(facts, user) && wasRemoved(facts, user)) continue;
-    const written = logged.open.filter(({ from }) => isAfterRemoval(removal, from)).map(({ role }) => role);
+    const isWritten = logged.open.some(({ from }) => isAfterRemoval(removal, from));
     const held = stopped.users.get(name);
-    const isNew = written.length === 0 && (removal !== undefined || (held === undefined && logged.ended.size === 0));
+    const isNew = !isWritten && (removal !== undefined || (held === undefined && logged.ended.size === 0));
     if (held === undefined && !isNew) continue;
     const isKept = (role: string): boolean =>
-      isNew || held?.includes(role) === true || !(written.includes(role) || logged.ended.has(role));
+      isNew || held?.includes(role) === true || !wasRevokedDirectly(user, role, facts.now);
     users.set(name, granted.filter(existsAmong(roles)).filter(isKept));
     const stored = stopped.passwords.get(name);
     const isReplaced = isNew || stored === undefined || facts.recordedPasswords.get(name)?.revision === unsetRevision;

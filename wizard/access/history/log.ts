@@ -23,8 +23,8 @@ export interface LoggedUser {
   /** The latest claim to this user name, which says whether the plan, a request or single sign-on owns it. */
   readonly claim: NameClaim | undefined;
   readonly open: readonly RoleGrant[];
-  /** The roles that the user once had and no longer has, each with the source of its last grant. */
-  readonly ended: ReadonlyMap<string, string>;
+  /** The roles that the user once had and no longer has, each with its last grant. */
+  readonly ended: ReadonlyMap<string, RoleGrant>;
   /** The most recently ended grant of a role in `ended`. */
   readonly lastLost?: RoleGrant;
   /** Among the grants that ended at about the same time as `lastLost`, the grant with the latest scheduled end date. */
@@ -57,7 +57,7 @@ function claimAfter(before: NameClaim | undefined, event: AccessEvent): NameClai
 interface Draft {
   claim: NameClaim | undefined;
   readonly open: RoleGrant[];
-  readonly ended: Map<string, string>;
+  readonly ended: Map<string, RoleGrant>;
   lastLost?: RoleGrant;
   lastTemporary?: RoleGrant;
   passwordReplacedAt?: string;
@@ -96,7 +96,7 @@ function noteGrants(users: ReadonlyMap<string, Draft>, grants: readonly RoleGran
     const user = users.get(grant.user);
     user?.ended.delete(grant.role);
     if (grant.to === undefined) user?.open.push(grant);
-    else user?.ended.set(grant.role, grant.source);
+    else user?.ended.set(grant.role, grant);
   }
 }
 

@@ -5,7 +5,7 @@ import { compareAccess, type DatedAccess, type DatedRole } from '../../access/co
 import { reportAccess } from '../../access/desired/report.ts';
 import { isAfterRemoval } from '../../access/desired/user.ts';
 import { differencesOf, heldRoles } from '../../access/difference.ts';
-import { grantsFromHistory } from '../../access/history/grants.ts';
+import { unloggedUser } from '../../access/history/log.ts';
 import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
 import { type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
@@ -30,10 +30,8 @@ import { type AccessState, findLeftoverRoles } from './state.ts';
 type Until = string | undefined;
 
 /** The roles outside the plan that the user has lost at their end date. Only the history remembers them. */
-function expiredRequests({ facts, history }: AccessState, user: string): readonly (readonly [string, Until])[] {
-  if (![...(facts.log.users.get(user)?.ended.values() ?? [])].includes('request')) return [];
-  const last = new Map(grantsFromHistory(history.filter((event) => event.user === user)).map((one) => [one.role, one]));
-  return [...last.values()]
+function expiredRequests({ facts }: AccessState, user: string): readonly (readonly [string, Until])[] {
+  return [...(facts.log.users.get(user) ?? unloggedUser).ended.values()]
     .filter(({ source, from }) => source === 'request' && isAfterRemoval(facts.removals.get(user), from))
     .flatMap(({ role, until, to }) => (until && to && hasPassed(until, new Date(to)) ? [[role, until] as const] : []));
 }
