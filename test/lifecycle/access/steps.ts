@@ -37,7 +37,7 @@ function endingOf({ code, stderr }: Output, hasChanged: boolean, isStopped: bool
   if (code === 0) return 'done';
   if (code === 2 && stderr.includes('etcd keeps serving')) return 'remaining';
   if (!hasChanged) return 'refused';
-  return isStopped ? 'saved' : 'failed';
+  return isStopped && !stderr.includes('not revoked: ') ? 'saved' : 'failed';
 }
 
 /** Without this, a product that refuses everything would pass. */

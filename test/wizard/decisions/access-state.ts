@@ -161,12 +161,13 @@ interface Changes {
   readonly store?: string;
   readonly events?: string;
   readonly notes?: string;
+  readonly unsaved?: string;
 }
 
 function changesOf(decision: AccessDecision): Changes {
   dropUnstatedAccess(decision);
   keepEndDates(decision);
-  const { storedRoles, granted, revoked, events, notes } = decision;
+  const { storedRoles, granted, revoked, events, notes, unsaved } = decision;
   const parts = {
     plan: changesOfPlan(decision),
     store: [
@@ -176,6 +177,7 @@ function changesOf(decision: AccessDecision): Changes {
     ],
     events: events.map(({ kind, user, role, until = '' }) => `${kind} ${user} ${role} ${until}`.trim()),
     notes,
+    unsaved,
   };
   const changed = Object.entries(parts).filter(([, lines]) => lines.length > 0);
   return Object.fromEntries(changed.map(([part, lines]) => [part, lines.join('; ')]));

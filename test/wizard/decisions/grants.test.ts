@@ -278,6 +278,12 @@ testDecisions('revoke', (state, text: string) => decideRevocation(state, request
     'old: team',
     { store: 'old - team', events: 'revoked old team' },
   ],
+  [
+    'without the store, a role that DIR has never granted is not saved',
+    { unreachable: 'down' },
+    'ann: team, ops',
+    { plan: 'ann: none', store: 'ann - team, ops', unsaved: 'the role ops' },
+  ],
   ['an unknown user without the store', { unreachable: 'down' }, 'xavier: team', /no user "xavier"/],
   ['a part of a role of a user whom only the store has', onlyInStore, 'old: read /b/', /can only lose whole roles/],
   ['the role of a group', signedIn, 'sam: team', /follow their groups/],

@@ -3,8 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { currentUsername } from '#pki';
 import { byName } from '../../access/desired/facts.ts';
+import { formatPermissions } from '../../access/format-keys.ts';
 import type { NewAccessEvent } from '../../access/history/events.ts';
 import type { RoleGrant } from '../../access/history/grants.ts';
+import { unloggedUser } from '../../access/history/log.ts';
 import type { PlanEdit } from '../../dir/plan-draft.ts';
 import {
   coversPermissions,
@@ -12,6 +14,7 @@ import {
   mergePermissionsByRange,
   noPermissions,
   type Permission,
+  subtractPermissions,
   toEffectivePermissions,
 } from '../../members/client/permissions.ts';
 import {
@@ -25,7 +28,8 @@ import {
 import type { PlanPermission } from '../../plan/permissions.ts';
 import type { Role, User } from '../../plan/plan.ts';
 import { endDatesOf, grantExpiry, toHistoryExpiry, toPlanExpiry } from '../../plan/until.ts';
-import { withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
+import { rightsIn, withoutPermissions, withoutStoredPermissions, withPermission } from './prefixes.ts';
 import { type AccessState, differsFromPlan, holdersOf } from './state.ts';
 
 /**
@@ -56,6 +60,8 @@ export class AccessDecision {
   readonly events: NewAccessEvent[] = [];
   /** Lines to print once the change is made. */
   readonly notes: string[] = [];
+  /** What can't be revoked while the store is unreachable, because DIR has never granted it. */
+  readonly unsaved: string[] = [];
   readonly #plannedUsers: ReadonlyMap<string, User>;
   readonly #plannedRoles: ReadonlyMap<string, Role>;
 
@@ -130,6 +136,10 @@ export class AccessDecision {
   narrowRole(name: string, revoked: readonly PlanPermission[]): void {
     if (this.#storedRole(name) !== undefined || this.state.unreachable !== undefined)
       this.storedRoles.set(name, withoutStoredPermissions(this.permissionsInEffect(name), revoked));
+    const { plan } = this.state.facts;
+    const declared = [...(plan?.roles.get(name) ?? []), ...(plan?.everDeclared?.roles.get(name) ?? [])];
+    const others = subtractPermissions(rightsIn(revoked), toEffectivePermissions(declared));
+    if (this.state.unreachable !== undefined) this.unsaved.push(...formatPermissions(others));
     this.#editRole(name, (planned) => withoutPermissions(planned, revoked, fromPlanPermission));
   }
 
@@ -178,6 +188,8 @@ export class AccessDecision {
   revokeRole(user: string, role: string): void {
     const planned = this.user(user);
     this.revoked.set(user, [...(this.revoked.get(user) ?? []), role]);
+    if (this.state.unreachable !== undefined && !this.#wasGranted(user, role))
+      this.unsaved.push(`the role ${quoteIfNeeded(role)}`);
     if (this.#loggedGrant(user, role, 'request') !== undefined)
       this.events.push({ kind: 'revoked', user, role, by: currentUsername(), source: 'request' });
     // The history may grant roles to a user whose entry is gone, as in a DIR without a record.
@@ -186,6 +198,15 @@ export class AccessDecision {
     if (planned === undefined) return;
     const { [role]: _, ...until } = planned.until ?? {};
     this.users.set(user, { ...planned, roles: planned.roles.filter((name) => name !== role), until });
+  }
+
+  /** Whether Quorate has ever given the user this role. Members start only once they have lost it. */
+  #wasGranted(user: string, role: string): boolean {
+    const { plan, log } = this.state.facts;
+    const { open, ended } = log.users.get(user) ?? unloggedUser;
+    const declared = [...(plan?.users.get(user)?.roles ?? []), ...(plan?.everDeclared?.users.get(user) ?? [])];
+    const last = open.find((grant) => grant.role === role) ?? ended.get(role);
+    return declared.includes(role) || (last !== undefined && last.source !== 'store');
   }
 
   #storedRole(name: string): readonly Permission[] | undefined {
