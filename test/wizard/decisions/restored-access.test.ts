@@ -83,6 +83,7 @@ const granted = (user: string, role: string, source: 'store' | 'sign-in' | 'plan
 const changed = (role: string, text: string) =>
   ({ kind: 'role-changed', user: '', role, ranges: permissionsIn(text).map(fromPlanPermission) }) as const;
 const revoked = { kind: 'revoked', user: 'ann', role: 'team' } as const;
+const lostTool = { kind: 'revoked', user: 'old', role: 'tool', by: unknownAuthor } as const;
 const temporary = { ...granted('ann', 'team', 'plan'), until: '2029-02-01T00:00:00.000Z' };
 const replaced = { kind: 'password-replaced', user: 'old' } as const;
 const recorded = (revision: number, hash = 'new') => ({
@@ -255,6 +256,23 @@ const cases: Readonly<Record<string, readonly [Situation, string]>> = {
   "stopped: a password that was set with etcdctl replaces the kit's": [
     { ...stopped, passwords: { ann: 'new' }, facts: kit },
     'ann:new team',
+  ],
+  'stopped: a role that etcdctl has revoked and granted again stays': [
+    { ...direct, ...stopped, events: [...stopped.events, granted('old', 'tool'), lostTool] },
+    kept,
+  ],
+  'stopped: so does one that Quorate has removed, and etcdctl has created again': [
+    { ...direct, ...stopped, events: [...stopped.events, { kind: 'role-removed', user: '', role: 'tool' }] },
+    kept,
+  ],
+  'stopped: the next user with a name gets no role from etcdctl': [
+    {
+      ...stopped,
+      storedUsers: { ann: 'team, ops' },
+      removed: ['ann'],
+      events: [...stopped.events, granted('ann', 'ops'), { kind: 'removed', user: 'ann' }],
+    },
+    'ann team',
   ],
   'stopped: a user who was removed meanwhile is gone': [{ ...direct, ...stopped, removed: ['old'] }, withoutOld],
   'stopped: a role that has ended meanwhile is gone': [

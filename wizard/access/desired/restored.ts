@@ -11,6 +11,8 @@ import {
   toEffectivePermissions,
 } from '../../members/client/permissions.ts';
 import { type AccessHistory, unknownAuthor } from '../history/events.ts';
+import type { RoleGrant } from '../history/grants.ts';
+import type { HistorySummary } from '../history/log.ts';
 import { asStale, isFromAccessRequest, type PortalUser } from '../records/people.ts';
 import type { UsersAndRoles } from '../users-and-roles.ts';
 import { desiredAccess, existsAmong } from './desired.ts';
@@ -202,6 +204,20 @@ function wasRevokedDirectly({ logged, removal }: ResolvedUser, role: string, now
 }
 
 /**
+ * Returns the log without the changes that only a running store gets: the removal of a role, and the end of a grant
+ * from etcdctl. If the latest data has such a role or grant, etcdctl has given it back since.
+ */
+function withoutStoreChanges({ log, removals }: AccessFacts): HistorySummary {
+  const users = [...log.users].map(([name, user]) => {
+    // The portal logs first, and a removal ends every grant.
+    const hasReachedStore = ({ source, from }: RoleGrant): boolean =>
+      source === 'store' && user.claim?.owner !== 'sign-in' && isAfterRemoval(removals.get(name), from);
+    return [name, { ...user, ended: new Map([...user.ended].filter(([, grant]) => !hasReachedStore(grant))) }] as const;
+  });
+  return { ...log, users: new Map(users), removedRoles: new Set() };
+}
+
+/**
  * Returns the access of a stopped cluster, with the changes that DIR has got since it stopped.
  *
  * What DIR has withdrawn is withdrawn. What the plan has and the data lacks is added only if the history says that
@@ -213,8 +229,8 @@ export function stoppedAccess(
   stopped: AccessCopy,
   droppedPasswords: readonly string[] = [],
 ): RestoredAccess {
-  const wanted = correctedAccess({ ...facts, keepsDirectGrants: true }, stopped);
   const about = factsAbout(facts, stopped);
+  const wanted = correctedAccess({ ...facts, log: withoutStoreChanges(about), keepsDirectGrants: true }, stopped);
   const roles = rolesStillThere(facts, stopped, wanted);
   const users = new Map<string, readonly string[]>();
   const passwords = new Map<string, string>();
