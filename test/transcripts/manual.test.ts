@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import test from 'ava';
 import { guidePages } from '../support/guide.ts';
 import { codeBlocks } from '../support/markdown.ts';
@@ -14,7 +14,7 @@ function isExcerpt(example: Exchange, real: Exchange): boolean {
   return example.command === real.command && matches;
 }
 
-for (const page of ['README.md', ...guidePages]) {
+for (const page of ['README.md', ...guidePages, ...globSync('docs/how-to/*.md')]) {
   const examples = codeBlocks(readFileSync(page, 'utf8'), 'console').flatMap(parseTranscript);
   if (examples.length > 0)
     test(`the examples of ${page} are real output`, (t) => {
