@@ -1,13 +1,12 @@
 // Sends one request through a member's JSON gateway, which fails in ways that etcdctl does not show.
 
-import * as z from 'zod';
 import { withTimeout } from '#cluster';
+import { isGatewayDisconnected } from '../access/probes/gateway-request.ts';
 import { verifyGatewayNeedsPassword } from '../access/probes/gateway-user.ts';
 import { summarizeVerifications } from '../access/probes/verification.ts';
 import { fetchPage, type TlsCredentials } from '../members/client/pages.ts';
 import type { Workspace } from '../members/workspace.ts';
 import { renderHint } from '../util/errors/hints.ts';
-import { parseJson } from '../util/input.ts';
 import {
   type DoctorFinding,
   doctorErrorFinding,
@@ -17,17 +16,6 @@ import {
 } from './finding.ts';
 
 const timeoutMs = 3_000;
-
-const grpcUnavailable = z.object({ code: z.literal(14), message: z.string() });
-
-/**
- * The gateway's own errors have many texts, depending on the version and on when the member closes the connection.
- * So they are recognized by lacking the prefix of the member's errors.
- */
-export function isGatewayDisconnected(body: string): boolean {
-  const error = parseJson(grpcUnavailable, body);
-  return error !== undefined && !error.message.startsWith('etcdserver:');
-}
 
 /**
  * These are notes, since most clusters have no client of the gateway.

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { isGatewayDisconnected } from '../../../wizard/doctor/gateway.ts';
+import { isGatewayDisconnected } from '../../../wizard/access/probes/gateway-request.ts';
 
 const unavailable = (message: string): string => JSON.stringify({ code: 14, message });
 

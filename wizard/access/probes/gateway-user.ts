@@ -4,7 +4,7 @@
 // user has a role. Quorate's members use the server certificate. For adopted ones, only a request shows the user.
 
 import { join } from 'node:path';
-import { withTimeout } from '#cluster';
+import { ClusterError } from '#cluster';
 import {
   authorityState,
   generateKey,
@@ -20,17 +20,26 @@ import { withDirAuthority, withDirLedger, withDirLedgers } from '../../dir/autho
 import { issuedFolder, kitFiles, kitFolder, pkiFolder } from '../../dir/layout.ts';
 import { readUnconfirmedRevocations } from '../../dir/unconfirmed-revocations.ts';
 import { tlsHandshake } from '../../members/client/handshake.ts';
-import { fetchPage } from '../../members/client/pages.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { isGatewayUser } from '../../plan/applications.ts';
-import { clientUrl, kitUsersOf, type Member, rootUserAndRole, usersOf } from '../../plan/plan.ts';
+import { kitUsersOf, type Member, rootUserAndRole, usersOf } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import type { NextStep } from '../../util/errors/hints.ts';
-import { quoteIfNeeded } from '../../util/format.ts';
-import { maxProbes, type Probe, type ProbedMember, probeMembers, probeTimeoutMs } from './members.ts';
+import { formatNames, quoteIfNeeded } from '../../util/format.ts';
+import { postToGateway } from './gateway-request.ts';
+import { maxProbes, type Probe, type ProbedMember, probeMembers } from './members.ts';
 import { readRolesAt } from './users.ts';
-import { confirmed, isRefuted, type Outcome, refuted, unverified, type Verification } from './verification.ts';
+import {
+  confirmed,
+  isRefuted,
+  membersOf,
+  type Outcome,
+  refuted,
+  summarizeVerifications,
+  unverified,
+  type Verification,
+} from './verification.ts';
 
 interface KeyPair {
   readonly cert: string;
@@ -97,7 +106,32 @@ async function hasRole(workspace: Workspace, user: string): Promise<boolean> {
   return results.some(isRefuted);
 }
 
-/** Asks the gateway of each adopted member that has auth enabled. Undefined if none lends the permissions of a user. */
+/** The members that Quorate runs are left out, because their gateways use the server certificate. */
+async function findUnverified({ dir, runtime }: Workspace, results: readonly Verification[]): Promise<Verification[]> {
+  const foreign = await runtime.driver.foreignMembers(dir);
+  return results.filter(({ outcome, member = '' }) => outcome === 'unverified' && foreign.includes(member));
+}
+
+function unverifiedGatewaysError({ runtime }: Workspace, unknown: readonly Verification[]): WizardError {
+  const reasons = summarizeVerifications(unknown).map(({ text }) => text);
+  const silent = membersOf(unknown);
+  const gone = 'if a member is gone for good, remove it with etcdctl,';
+  return new WizardError('not-running', `can't issue a certificate for the gateway: ${reasons.join('; ')}`, {
+    hint: [
+      {
+        text: `run the same command again once ${formatNames(silent)} ${silent.length === 1 ? 'responds' : 'respond'}`,
+      },
+      runtime.layout.hasMemberFiles
+        ? { text: `${gone} delete its entry from the plan, and run`, command: ['apply'] }
+        : { text: `${gone} and update the plan`, command: ['adopt'] },
+    ],
+  });
+}
+
+/**
+ * Asks the gateway of each adopted member that has auth enabled. Undefined if none lends the permissions of a user.
+ * @throws {@link WizardError} `not-running` if that is unknown for a member.
+ */
 async function testGateways(workspace: Workspace): Promise<string | undefined> {
   const { plan, dir, now } = workspace;
   if (!(await isAdopted(dir))) return undefined;
@@ -114,15 +148,17 @@ async function testGateways(workspace: Workspace): Promise<string | undefined> {
     user = (await findBorrowedUser(at, await pair)) ?? user;
     return confirmed;
   };
-  await probeMembers(workspace, [{ statement: { claim: 'gateway-needs-password', subject: plan.cluster.name }, run }]);
+  const statement = { claim: 'gateway-needs-password', subject: plan.cluster.name } as const;
+  const unknown = await findUnverified(workspace, await probeMembers(workspace, [{ statement, run }]));
   // A probe hides an error of the CA, which must not let the change pass.
   await pair;
+  if (user === undefined && unknown.length > 0) throw unverifiedGatewaysError(workspace, unknown);
   return user;
 }
 
 /**
  * Call it before a certificate without a common name is issued.
- * @throws {@link WizardError} `answer-refused`
+ * @throws {@link WizardError} `answer-refused`, or `not-running` if an adopted member does not respond.
  */
 export async function checkNamelessCertificate(workspace: Workspace): Promise<void> {
   if (!(await isAffected(workspace))) return;
@@ -146,16 +182,25 @@ async function listWaitingGatewayUsers(workspace: Workspace): Promise<readonly s
   return waiting.flat();
 }
 
-/** The user among `names` as whom the gateway of an adopted member signs in. A request can show only an existing user. */
+/**
+ * The user among `names` as whom the gateway of an adopted member signs in. A request can show only an existing user.
+ * A member that does not respond is reported, but does not block every grant.
+ */
 async function findOwnName(workspace: Workspace, names: readonly string[]): Promise<string | undefined> {
-  const [pair] = (await isAdopted(workspace.dir)) ? await readNamelessKeyPairs(workspace) : [];
-  if (pair === undefined) return undefined;
+  const pairs = (await isAdopted(workspace.dir)) ? await readNamelessKeyPairs(workspace) : [];
+  if (pairs.length === 0) return undefined;
   let user: string | undefined;
   const run = async (at: ProbedMember): Promise<Outcome> => {
-    if ((await tryAdminRequest(at, pair)) === 'denied') user = (await findServedName(at, pair, names)) ?? user;
+    for (const pair of pairs) {
+      if ((await tryAdminRequest(at, pair)) !== 'denied') continue;
+      user = (await findServedName(at, pair, names)) ?? user;
+      break;
+    }
     return confirmed;
   };
-  await probeMembers(workspace, [{ statement: { claim: 'gateway-needs-password', subject: names.join() }, run }]);
+  const statement = { claim: 'gateway-needs-password', subject: names.join() } as const;
+  const unknown = await findUnverified(workspace, await probeMembers(workspace, [{ statement, run }]));
+  for (const { text } of summarizeVerifications(unknown)) workspace.report.warnOnce(text);
   return user;
 }
 
@@ -182,14 +227,8 @@ export async function checkGatewayUsers(workspace: Workspace, names: readonly st
 /** Undefined unless the user in the member's certificate has a role. */
 async function findPrivilegedUser(at: ProbedMember): Promise<string | undefined> {
   const user = await readGatewayUser(at.member, at.call.signal);
+  if (user === undefined) throw new ClusterError('connection-failed', 'it has presented no certificate');
   return user && ((await readRolesAt(at, user)) ?? []).length > 0 ? user : undefined;
-}
-
-/** Posts a request without a token. Undefined if it fails, as when the member rejects the certificate. */
-function postToGateway({ member, tls, call }: ProbedMember, candidate: KeyPair, path: string, body: object) {
-  const url = `${clientUrl(member)}/v3/${path}`;
-  const request = (late: AbortSignal) => fetchPage(url, { ...tls, ...candidate }, late, JSON.stringify(body));
-  return withTimeout(probeTimeoutMs, call.signal, request).catch(() => undefined);
 }
 
 /** `allowed`: the gateway has the role root. `denied`: it is another existing user. Undefined: it is no user. */
@@ -209,6 +248,7 @@ async function findServedName(at: ProbedMember, candidate: KeyPair, names: reado
 /**
  * The user whose permissions the gateway gives this certificate without a password. Auth has to be enabled. Requests
  * can't tell apart users with the role root, so such a user is reported as root, unless the server certificate has the name.
+ * @throws {@link ClusterError} if the gateway does not respond.
  */
 export async function findBorrowedUser(at: ProbedMember, candidate: KeyPair): Promise<string | undefined> {
   const outcome = await tryAdminRequest(at, candidate);
@@ -234,17 +274,15 @@ async function readNamelessKeyPairs({ plan, dir, now }: Workspace): Promise<read
   return pairs.slice(0, maxProbes);
 }
 
-/** Tests for that state, however it came about. Returns nothing for a member that is safe or down. */
+/** Tests for that state, however it came about. Returns nothing for a member that is known to be safe. */
 export async function verifyGatewayNeedsPassword(workspace: Workspace): Promise<readonly Verification[]> {
   if ((await listNamelessSerials(workspace)).length === 0) return [];
-  const exposed = new Set<string | undefined>();
   const probe: Probe = {
     statement: { claim: 'gateway-needs-password', subject: workspace.plan.cluster.name },
     async run(at) {
       const presented = await findPrivilegedUser(at);
       const isSuspect = presented !== undefined || (await isAdopted(workspace.dir));
       if (!isSuspect || !(await at.root.auth.status(at.call)).enabled) return confirmed;
-      exposed.add(at.member.name);
       for (const pair of await readNamelessKeyPairs(workspace)) {
         const user = await findBorrowedUser(at, pair);
         if (user !== undefined) return refuted(explain(user), gatewayUserRemedy(user));
@@ -254,7 +292,5 @@ export async function verifyGatewayNeedsPassword(workspace: Workspace): Promise<
         : unverified(`DIR has no certificate that it admits, but ${explain(presented)}`);
     },
   };
-  return (await probeMembers(workspace, [probe])).filter(
-    ({ member, outcome }) => exposed.has(member) && outcome !== 'confirmed',
-  );
+  return (await probeMembers(workspace, [probe])).filter(({ outcome }) => outcome !== 'confirmed');
 }

@@ -1,6 +1,7 @@
 // Tries whether members reject revoked certificates.
 
 import { join } from 'node:path';
+import { ClusterError } from '#cluster';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
 import { currentAdoptedUsers, removedAdoptedUsers } from '../../dir/adoption.ts';
 import { withDirAuthority, withDirLedger } from '../../dir/authority.ts';
@@ -139,6 +140,11 @@ async function findUse(
   return usesPasswords && !(await isRemovedUser(dir, subject)) ? 'with-password' : 'none';
 }
 
+/** An accepted certificate refutes its revocation even if the gateway does not say what else it gives. */
+function unlessUnanswered(error: unknown): undefined {
+  if (!(error instanceof ClusterError)) throw error;
+}
+
 function revocationProbe(workspace: Workspace, { serial, subject, cert, key }: UnconfirmedRevocation): Probe {
   const owner = subject === '' ? `serial ${serial}` : quoteIfNeeded(subject);
   return {
@@ -149,7 +155,7 @@ function revocationProbe(workspace: Workspace, { serial, subject, cert, key }: U
       const works = `the revoked certificate of ${owner} still works`;
       if (admission === 'allowed') return refuted(works, await remedies(workspace, at, subject, false));
       if (await isAdmitted(at, noCertificate)) return { ...confirmed, claim: 'certificate-ignored' };
-      const borrowed = subject === '' ? await findBorrowedUser(at, { cert, key }) : undefined;
+      const borrowed = subject === '' ? await findBorrowedUser(at, { cert, key }).catch(unlessUnanswered) : undefined;
       if (borrowed !== undefined)
         return refuted(
           `${works} without a password, as the user ${quoteIfNeeded(borrowed)}`,

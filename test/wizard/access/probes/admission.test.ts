@@ -1,10 +1,13 @@
 import { once } from 'node:events';
+import { createSecureServer } from 'node:http2';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { Server, ServerCredentials } from '@grpc/grpc-js';
 import test, { type ExecutionContext } from 'ava';
-import { type ConnectionFailure, connectionFailureOf } from '#cluster';
+import { ClusterError, type ConnectionFailure, connectionFailureOf } from '#cluster';
 import { type AdmissionTarget, isAdmitted, noCertificate } from '../../../../wizard/access/probes/admission.ts';
+import { findBorrowedUser } from '../../../../wizard/access/probes/gateway-user.ts';
+import type { ProbedMember } from '../../../../wizard/access/probes/members.ts';
 import type { Member } from '../../../../wizard/plan/plan.ts';
 import { testAuthority } from '../../../support/certificates.ts';
 import { freePort } from '../../../support/ports.ts';
@@ -68,3 +71,39 @@ test('a member that is down or not trusted has rejected nothing', async (t) => {
   const { ca } = await testAuthority(t);
   t.is(await failureOf(t, isAdmitted(at, { ...valid, ca })), 'server-untrusted');
 });
+
+/** These cases are decided without root's client. */
+const askGateway = (at: AdmissionTarget, { cert, key }: { cert: string; key: string }) =>
+  findBorrowedUser(at as ProbedMember, { cert, key });
+
+test('a port without a gateway, or one that rejects the certificate, lends no user, but a closed port may', async (t) => {
+  const { at, valid } = await proxiedMember(t);
+  t.is(await askGateway(at, valid), undefined);
+  t.is(await askGateway(at, await (await testAuthority(t)).client('')), undefined);
+  const down = { ...at, member: { ...at.member, clientPort: await freePort() } };
+  await t.throwsAsync(askGateway(down, valid), { instanceOf: ClusterError });
+});
+
+const gatewayResponses = {
+  'asks for a user': ['safe', 400, { code: 3, message: 'etcdserver: user name is empty' }],
+  'is disabled': ['safe', 404, {}],
+  "can't connect to its member": ['safe', 503, { code: 14, message: 'connection closed' }],
+  'has no leader': ['unknown', 503, { code: 14, message: 'etcdserver: no leader' }],
+  'is overloaded': ['unknown', 429, { code: 8, message: 'etcdserver: too many requests' }],
+  'does not respond': ['unknown'],
+} as const;
+
+for (const [title, [expected, status, body]] of Object.entries(gatewayResponses))
+  test(`a gateway that ${title} is ${expected}`, async (t) => {
+    const authority = await testAuthority(t);
+    const server = createSecureServer({ ...(await authority.server()), allowHTTP1: true }, (_, response) => {
+      if (status !== undefined) response.writeHead(status).end(JSON.stringify(body));
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.teardown(() => void server.close());
+    const member = { name: 'm1', host: '127.0.0.1', clientPort: (server.address() as AddressInfo).port } as Member;
+    const call = { signal: new AbortController().signal, timeoutMs: status === undefined ? 100 : 30_000 };
+    const asked = askGateway({ member, tls: await authority.client('root'), call }, await authority.client(''));
+    if (expected === 'safe') t.is(await asked, undefined);
+    else await t.throwsAsync(asked, { instanceOf: ClusterError });
+  });
