@@ -4,13 +4,20 @@
 import { byName } from '../../access/desired/facts.ts';
 import { openHistoryFile } from '../../access/history/file.ts';
 import { type HistorySummary, summarizeHistory, unloggedUser } from '../../access/history/log.ts';
-import { effectiveRolePermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
 import type { PlanEdit } from '../../dir/plan-draft.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
 import { editPlan } from '../../dir/plan-write.ts';
 import type { Session } from '../../dir/session.ts';
-import { arePermissionsEqual, coversPermissions } from '../../members/client/permissions.ts';
+import {
+  coversPermissions,
+  type EffectivePermissions,
+  fromPlanPermission,
+  intersectPermissions,
+  toEffectivePermissions,
+  unionPermissions,
+} from '../../members/client/permissions.ts';
 import { withGrants, withPermissions } from '../../plan/edit-text.ts';
+import type { PlanPermission } from '../../plan/permissions.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { endsBefore, grantExpiry, isSameEnd } from '../../plan/until.ts';
 import { quoteIfNeeded } from '../../util/format.ts';
@@ -23,8 +30,7 @@ interface Withdrawal {
 function findInUsers(kept: Plan, discarded: Plan, log: HistorySummary): Withdrawal[] {
   const others = byName(discarded.access.users);
   return kept.access.users.flatMap((user) => {
-    const other = others.get(user.name);
-    if (other === undefined) return [];
+    const other = others.get(user.name) ?? { ...user, roles: [] };
     const { open, ended } = log.users.get(user.name) ?? unloggedUser;
     const roles = user.roles.filter((role) => other.roles.includes(role) || !ended.has(role));
     const isShortened = (role: string): boolean => {
@@ -42,14 +48,26 @@ function findInUsers(kept: Plan, discarded: Plan, log: HistorySummary): Withdraw
   });
 }
 
+const effectOf = (permissions: readonly PlanPermission[]): EffectivePermissions =>
+  toEffectivePermissions(permissions.map(fromPlanPermission));
+
+/** Each permission is decided on its own, because both copies may have changed the role. */
 function findInRoles(kept: Plan, discarded: Plan, log: HistorySummary): Withdrawal[] {
-  const [own, others] = [toUsersAndRoles(kept.access), toUsersAndRoles(discarded.access)];
-  return discarded.access.roles.flatMap((role) => {
-    const allowed = effectiveRolePermissions(others, role.name);
+  const others = byName(discarded.access.roles);
+  return kept.access.roles.flatMap((role) => {
+    const other = others.get(role.name);
     const latest = log.roles.get(role.name)?.permissions;
-    if (latest === undefined || !arePermissionsEqual(latest, allowed)) return [];
-    if (coversPermissions(allowed, effectiveRolePermissions(own, role.name))) return [];
-    return { subject: `role ${quoteIfNeeded(role.name)}`, edit: (text) => withPermissions(text, role) };
+    if (other === undefined || latest === undefined) return [];
+    const inBoth = intersectPermissions(effectOf(role.permissions), effectOf(other.permissions));
+    const stays = (each: PlanPermission): boolean =>
+      coversPermissions(unionPermissions(inBoth, latest), effectOf([each]));
+    if (role.permissions.every(stays)) return [];
+    const left = role.permissions.filter(stays);
+    const narrower = other.permissions.filter(
+      (each) => stays(each) && !coversPermissions(effectOf(left), effectOf([each])),
+    );
+    const reduced = { ...role, permissions: [...left, ...narrower] };
+    return { subject: `role ${quoteIfNeeded(role.name)}`, edit: (text) => withPermissions(text, reduced) };
   });
 }
 
