@@ -5,7 +5,7 @@ import { WizardError } from '../util/errors/errors.ts';
 import { quoteIfNeeded } from '../util/format.ts';
 import type { AccessFacts } from './desired/facts.ts';
 import { type RoleReport, reportAccess } from './desired/report.ts';
-import { hasEnded, isAfterRemoval } from './desired/user.ts';
+import { hasEnded, isAfterRemoval, resolveUser } from './desired/user.ts';
 import { formatPermissions } from './format-keys.ts';
 import { type AccessSite, readAccessFacts } from './sync.ts';
 import { effectiveRolePermissions, type UsersAndRoles } from './users-and-roles.ts';
@@ -33,14 +33,16 @@ export const rolePermissions = (store: UsersAndRoles, role: string): readonly st
 
 /**
  * Returns when the user's access ends, or undefined if they have a permanent role. A user without roles may only be
- * suspended, so in that case the roles that they lost most recently are used.
+ * suspended, so in that case the roles that they lost most recently are used, and the plan's expired ones.
  */
 function findLastEndDate(facts: AccessFacts, name: string, grants: readonly RoleReport[]): string | undefined {
-  const { open = [], lastTemporary } = facts.log.users.get(name) ?? {};
+  const user = resolveUser(facts, name, () => true);
+  const { open, lastTemporary } = user.logged;
   // The history learns only later that the store has ended a grant.
   const lost = [...open.filter((grant) => hasEnded(grant, facts.now)), ...(lastTemporary ? [lastTemporary] : [])];
-  const suspended = lost.filter(({ from }) => isAfterRemoval(facts.removals.get(name), from));
-  const dates = (grants.length > 0 ? grants : suspended).map(({ until }) => until);
+  const suspended = lost.filter(({ from }) => isAfterRemoval(user.removal, from));
+  const expired = user.grants.filter((grant) => hasEnded(grant, facts.now));
+  const dates = (grants.length > 0 ? grants : [...suspended, ...expired]).map(({ until }) => until);
   const until = dates.sort(compareEnds).at(-1);
   return until && toPlanExpiry(until);
 }

@@ -49,6 +49,14 @@ const rows: Readonly<Record<string, readonly [Given, readonly Period[], string |
     undefined,
   ],
   'is refused once it has passed': [noRoles, [['team', '2029-06-01', '2029-06-01']], /access of ann ended 2029-05-31/],
+  'also if a permanent role was revoked since': [
+    { users: { ann: 'team 2029-05-31' } },
+    [
+      ['team', '2029-06-01', '2029-06-01'],
+      ['ops', undefined, '2029-07-01'],
+    ],
+    /access of ann ended 2029-05-31/,
+  ],
   'also before the history has the revocation': [noRoles, [['team', '2029-06-01']], /access of ann ended 2029-05-31/],
 };
 
