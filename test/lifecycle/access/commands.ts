@@ -10,6 +10,7 @@ import {
   isValid,
   type Model,
   outsider,
+  type Plan,
   removeUser,
   roleNames,
   undoChangesByHand,
@@ -32,6 +33,10 @@ const roleLine =
     ...rightOptions(list?.split('+') ?? []),
   ];
 
+/** To a command, a role that a pending edit has renamed is another one. */
+const plansWithRole = ({ applied, edited }: Model, role: string): readonly Plan[] =>
+  applied.renamed.has(role) === edited.renamed.has(role) ? [applied, edited] : [applied];
+
 const roleCommands = {
   'role-add': {
     weight: 1,
@@ -52,7 +57,7 @@ const roleCommands = {
     choices: ({ applied }) => combine([...applied.roles.keys()], grantableRights),
     effect(model, [role = '', right = '']) {
       if (model.applied.roles.get(role)?.has(right)) return;
-      for (const { roles } of bothPlans(model)) roles.get(role)?.add(right);
+      for (const { roles } of plansWithRole(model, role)) roles.get(role)?.add(right);
     },
     line: roleLine('grant'),
   },
@@ -63,7 +68,8 @@ const roleCommands = {
     variants: ['no-restart', 'unconfirmed', 'silent'],
     choices: ({ applied }) => [...applied.roles].flatMap(([role, rights]) => combine([role], oneOrTwo([...rights]))),
     effect(model, [role = '', list = '']) {
-      for (const { roles } of bothPlans(model)) for (const right of list.split('+')) roles.get(role)?.delete(right);
+      for (const { roles } of plansWithRole(model, role))
+        for (const right of list.split('+')) roles.get(role)?.delete(right);
     },
     line: roleLine('revoke'),
   },
@@ -194,6 +200,11 @@ function start(model: Model): void {
   model.isRunning = true;
 }
 
+function pruneOutsider(model: Model): void {
+  model.isOutsiderRemoved ||= model.byHand.has(outsider);
+  removeUser(model, outsider);
+}
+
 const inTurn =
   (...effects: readonly ((model: Model) => void)[]) =>
   (model: Model): void => {
@@ -231,7 +242,7 @@ const clusterCommands = {
     writes: 8,
     endsAccess: true,
     choices: ({ isRunning }) => when(isRunning),
-    effect: inTurn(applyEdits, undoChangesByHand, (model) => removeUser(model, outsider)),
+    effect: inTurn(applyEdits, undoChangesByHand, pruneOutsider),
     line: () => ['access', 'apply', '--prune'],
   },
   bootstrap: {

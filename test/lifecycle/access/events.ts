@@ -1,6 +1,16 @@
 // What happens beside Quorate: time passes, an administrator uses etcdctl, and users visit the portal.
 import { always, combine, when } from '../operations/operation.ts';
-import { bothPlans, employee, endSecrets, groups, heldBy, type Model, outsider, removeUser } from './model.ts';
+import {
+  bothPlans,
+  canRenew,
+  employee,
+  endSecrets,
+  groups,
+  heldBy,
+  type Model,
+  outsider,
+  removeUser,
+} from './model.ts';
 import { type Event, noEffect } from './operation.ts';
 import { users } from './user-commands.ts';
 import { isRight, nameIn } from './words.ts';
@@ -18,8 +28,6 @@ function changeByHand({ byHand }: Model, user: string, role: string, isGranted: 
 
 const isPlanned = (model: Model, user: string, role: string): boolean =>
   bothPlans(model).some((plan) => plan.users.get(user)?.has(role));
-
-const canRenew = ({ ended }: Model): boolean => !ended.has(`certificate ${employee}`);
 
 export const events = {
   wait: {
@@ -56,7 +64,7 @@ export const events = {
   },
   'hand-add': {
     weight: 2,
-    choices: ({ isRunning, byHand }) => when(isRunning && !byHand.has(outsider)),
+    choices: (model) => when(model.isRunning && !model.byHand.has(outsider) && !model.isOutsiderRemoved),
     effect: ({ byHand }) => byHand.set(outsider, new Map()),
     run: (world) => world.setOutsidersPassword('add', world.model.step + 1),
   },
@@ -84,8 +92,9 @@ export const events = {
     weight: 6,
     takesTime: true,
     choices: ({ isRunning, hasPortal }) => when(isRunning && hasPortal, combine(groups)),
-    effect(model, [group]) {
+    effect(model, [group = '']) {
       if (model.group !== 'blocked') model.group = group;
+      model.approved.delete(group);
     },
     run: ({ portal }, [group = '']) => portal.signIn(group),
   },
@@ -96,6 +105,7 @@ export const events = {
     choices: (model) => when(model.isRunning && heldBy(model, employee).size > 0 && canRenew(model)),
     effect(model) {
       model.group = 'none';
+      model.approved.clear();
     },
     run: ({ portal }) => portal.leave(),
   },

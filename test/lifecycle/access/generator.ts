@@ -18,7 +18,7 @@ import {
 
 /** Steps that show a fault that is still hidden in a stopped cluster, the plan file or a date. */
 function closingSteps(model: Model): readonly OperationName[] {
-  const dates = [...model.edited.users.values()].flatMap((grants) => [...grants.values()]);
+  const dates = [...model.edited.users.values(), model.approved].flatMap((grants) => [...grants.values()]);
   const hasDates = dates.some((until) => until > model.hour && Number.isFinite(until));
   if (!model.isRunning) return hasDates ? ['up', 'wait', 'wait'] : ['up'];
   return [...(model.hasEdits ? ['apply' as const] : []), ...(hasDates ? (['wait', 'wait'] as const) : [])];

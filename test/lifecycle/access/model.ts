@@ -46,6 +46,8 @@ export interface Model {
   hasEdits: boolean;
   /** By user, the roles that etcdctl has granted (true) or revoked (false). */
   readonly byHand: Map<string, Map<string, boolean>>;
+  /** Quorate deletes a user again whom it has removed, so etcdctl can't use that name any more. */
+  isOutsiderRemoved: boolean;
   /** By `KIND USER`, the last step that has ended such secrets. */
   readonly ended: Map<string, number>;
   /** By user, the latest date of the temporary roles that they have lost last. */
@@ -56,6 +58,8 @@ export interface Model {
   readonly revokedAlone: Set<string>;
   /** The employee's group as the portal last saw it. After `blocked`, none counts. */
   group: string | undefined;
+  /** The employee's approved requests, each for the role of a group. */
+  readonly approved: Grants;
   /** The users whose keys are not in DIR: they were invited, or have sent a signing request. */
   readonly ownKeys: Set<string>;
   /** A rotation of the CA. Finishing it ends these kinds of secrets, if they are from before its first step. */
@@ -84,11 +88,13 @@ export const initialModel = (hasPortal: boolean): Model => ({
   edited: firstPlan(),
   hasEdits: false,
   byHand: new Map([[outsider, new Map([['blue', true]])]]),
+  isOutsiderRemoved: false,
   ended: new Map(),
   lostDates: new Map(),
   issued: new Map(),
   revokedAlone: new Set(),
   group: undefined,
+  approved: new Map(),
   ownKeys: new Set(),
   rotation: undefined,
 });
@@ -96,10 +102,14 @@ export const initialModel = (hasPortal: boolean): Model => ({
 export const rightsOf = ({ roles }: Plan, grant: string): readonly string[] =>
   grant === 'root' ? rights : [...(roles.get(grant) ?? [grant])];
 
+const grantsOfEmployee = ({ group = '', approved }: Model): Grants =>
+  groups.some((each) => each === group) ? new Map([...approved, [group, never]]) : new Map();
+
 /** The roles that a user has now. */
-export function heldBy({ applied, byHand, hour, group }: Model, user: string): Grants {
-  if (user === employee) return new Map(groups.filter((each) => each === group).map((right) => [right, never]));
-  const held = new Map([...(applied.users.get(user) ?? [])].filter(([, until]) => until > hour));
+export function heldBy(model: Model, user: string): Grants {
+  const { applied, byHand, hour } = model;
+  const grants = user === employee ? grantsOfEmployee(model) : applied.users.get(user);
+  const held = new Map([...(grants ?? [])].filter(([, until]) => until > hour));
   for (const [role, isGranted] of byHand.get(user) ?? [])
     if (isGranted) held.set(role, never);
     else held.delete(role);
@@ -113,6 +123,8 @@ export const allows = (model: Model, secret: Secret, right: string): boolean =>
   isValid(model, secret) &&
   (secret.user === 'root' ||
     [...heldBy(model, secret.user).keys()].some((grant) => rightsOf(model.applied, grant).includes(right)));
+
+export const canRenew = ({ ended }: Model): boolean => !ended.has(`certificate ${employee}`);
 
 export function endSecrets(
   model: Model,

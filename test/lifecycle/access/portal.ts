@@ -53,6 +53,22 @@ export class PortalUsers {
       throw new Violation('access', `${employee} can't join`, employee);
   }
 
+  /** A request that is still waiting, as after a killed approval, makes this one fail. */
+  async requestRole(role: string, until: string): Promise<void> {
+    const { folder = '' } = this.#kits.findLast(({ user }) => user === employee) ?? {};
+    await this.#world.administrator.run([
+      'user',
+      'request',
+      folder,
+      '--role',
+      role,
+      '--until',
+      until,
+      '--reason',
+      'on call',
+    ]);
+  }
+
   async leave(): Promise<void> {
     this.#world.provider?.directory.set(employee, { groups: [] });
     await this.#renewKits();

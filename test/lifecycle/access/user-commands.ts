@@ -5,9 +5,12 @@ import type { GrantOptions } from '../../../wizard/library/types.ts';
 import { type Args, combine, when } from '../operations/operation.ts';
 import {
   bothPlans,
+  canRenew,
+  employee,
   type Grants,
   grantableRights,
   grantRole,
+  groups,
   heldBy,
   impliedDate,
   type Model,
@@ -28,6 +31,7 @@ import {
   oneOrTwo,
   prefixOf,
   rightOptions,
+  roleOfGroup,
   untilOption,
 } from './words.ts';
 import type { World } from './world.ts';
@@ -74,8 +78,11 @@ const granting =
     );
 
 /** A user without roles stays temporary, if the roles that they have lost last were. */
-const dateOfSuspended = (model: Model, user: string, grant: string): number =>
-  (grantsOf(model, user).size === 0 ? model.lostDates.get(user) : undefined) ?? impliedDate(model, user, grant);
+function dateOfSuspended(model: Model, user: string, grant: string): number {
+  const grants = grantsOf(model, user);
+  const isSuspended = !grants.has(grant) && grants.values().every((until) => until < model.hour);
+  return (isSuspended ? model.lostDates.get(user) : undefined) ?? impliedDate(model, user, grant);
+}
 
 /** A shared role that has the right is replaced by its other rights. */
 function revokeRight(model: Model, user: string, right: string): void {
@@ -170,6 +177,33 @@ export const userCommands = {
       ];
     },
   },
+  /** The employee requests the role of another group, and the administrator approves that. */
+  'approve-role': {
+    weight: 12,
+    writes: 6,
+    choices: (model) =>
+      when(
+        model.isRunning && canRenew(model) && heldBy(model, employee).size === 1,
+        combine(
+          groups.filter((group) => group !== model.group),
+          ['1h', '3h'],
+        ),
+      ),
+    effect: (model, [group = '', date = '']) => model.approved.set(group, hourOf(model, date) ?? never),
+    async line({ portal }, [group = '', date = '']) {
+      await portal.requestRole(roleOfGroup(group), date);
+      return ['user', 'approve', employee];
+    },
+  },
+  'revoke-approved': {
+    weight: 5,
+    writes: 6,
+    endsAccess: true,
+    variants: ['no-restart'],
+    choices: (model) => combine([...model.approved.keys()].filter((group) => heldBy(model, employee).has(group))),
+    effect: ({ approved }, [group = '']) => approved.delete(group),
+    line: (_, [group = '']) => ['user', 'revoke', employee, roleOfGroup(group)],
+  },
   grant: {
     weight: 10,
     writes: 11,
@@ -178,7 +212,8 @@ export const userCommands = {
     effect: granting(impliedDate),
     otherEffect: granting(dateOfSuspended),
     mayRefuse: (model, [user = '', list = '', date]) =>
-      date === '-' && list.split('+').some((grant) => dateOfSuspended(model, user, grant) < model.hour),
+      date === '-' &&
+      list.split('+').some((grant) => [impliedDate, dateOfSuspended].some((of) => of(model, user, grant) < model.hour)),
     line: (world, [user = '', list = '', date = '']) => [
       ...['user', 'grant', user, ...rolesIn(world, list)],
       ...rightOptions(rightsIn(list)),

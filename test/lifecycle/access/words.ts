@@ -20,6 +20,8 @@ export const accessOf = (right: string): 'read' | 'write' => (right.startsWith('
 export const rightOptions = (rights: Args): Args =>
   rights.flatMap((right) => [`--${accessOf(right)}`, prefixOf(right)]);
 
+export const roleOfGroup = (group: string): string => group.replace(':', '-');
+
 /** The name that the plan has for a role. */
 export const nameIn = ({ renamed }: Plan, role: string): string => (renamed.has(role) ? `${role}-2` : role);
 

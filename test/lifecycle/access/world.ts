@@ -16,6 +16,7 @@ import type { Certificate } from './connection.ts';
 import { groups, initialModel, type Model, outsider, type Secret, userNames } from './model.ts';
 import { permissionsOf, writtenAccess } from './plan-file.ts';
 import { PortalUsers } from './portal.ts';
+import { roleOfGroup } from './words.ts';
 
 export interface Setup {
   readonly engine: Engine;
@@ -46,7 +47,6 @@ async function readCertificate(folder: string, user: string, keyFolder = folder)
 }
 
 const portalUrlOf = ({ portalFields }: LocalSite): string => `https://${portalFields?.host}:${portalFields?.port}`;
-const roleOfGroup = (group: string): string => group.replace(':', '-');
 
 /** @returns The plan's `portal.signIn`. */
 async function startProvider({ signIn }: TestProvider, site: LocalSite): Promise<object> {
@@ -62,12 +62,13 @@ async function writePlan({ dir, setup, site, provider }: Parts): Promise<void> {
   const access = writtenAccess(initialModel(setup.portal).applied);
   if (provider !== undefined)
     access.roles.push(...groups.map((group) => ({ name: roleOfGroup(group), permissions: permissionsOf([group]) })));
+  const requests = { roles: groups.map(roleOfGroup) };
   const plan = {
     version: 1,
     cluster: { name: 'search', engine: setup.engine, ...(etcdVersion && { etcdVersion }), settings },
     pki: { keyType: 'ecdsa-p256' },
     members: memberNames.slice(0, setup.members).map((name, host) => ({ name, ...site.memberFields(host) })),
-    ...(provider && { portal: { ...site.portalFields, signIn: await startProvider(provider, site) } }),
+    ...(provider && { portal: { ...site.portalFields, requests, signIn: await startProvider(provider, site) } }),
     access,
   };
   await writeFile(join(dir, 'quorate.yaml'), stringify(plan));
