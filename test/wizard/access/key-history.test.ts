@@ -1,7 +1,6 @@
 import test from 'ava';
-import { intervalOf } from '#cluster';
 import type { AccessEvent } from '../../../wizard/access/history/events.ts';
-import { keyAccessFromHistory } from '../../../wizard/access/history/permissions.ts';
+import { findKeyAccess } from '../../../wizard/access/history/permissions.ts';
 
 const day = (number: number): string => `2026-01-0${number}T00:00:00.000Z`;
 
@@ -25,11 +24,7 @@ const ann = (number: number, kind: 'granted' | 'revoked'): AccessEvent => ({
 });
 
 const periodsOf = (...history: AccessEvent[]) =>
-  keyAccessFromHistory(history, intervalOf({ key: Buffer.from('/shop/a') })).map(({ access, from, to }) => [
-    access,
-    from,
-    to,
-  ]);
+  findKeyAccess(history, '/shop/a').map(({ access, from, to }) => [access, from, to]);
 
 test('access to a key ends with the grant, also if the role changes later', (t) => {
   const periods = periodsOf(roleAllows(1, 'read'), ann(2, 'granted'), ann(3, 'revoked'), roleAllows(4, 'readwrite'));

@@ -21,6 +21,7 @@ export const grantColumns = [
   'source',
   'reason',
 ] as const;
+export const keyAccessColumns = [...grantColumns, 'access', 'allowedBy'] as const;
 export const eventColumns = [
   'at',
   'user',

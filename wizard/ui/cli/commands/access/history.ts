@@ -1,13 +1,10 @@
-import { isDeepStrictEqual } from 'node:util';
-import { intervalOf } from '#cluster';
 import { dayMs } from '#pki';
-import { eventColumns, grantColumns, toCsv } from '../../../../access/history/csv.ts';
+import { eventColumns, grantColumns, keyAccessColumns, toCsv } from '../../../../access/history/csv.ts';
 import type { AccessHistory } from '../../../../access/history/events.ts';
-import { unknownAuthor } from '../../../../access/history/events.ts';
 import { describeEvent, describeRanges } from '../../../../access/history/format.ts';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../../access/history/grants.ts';
-import { summarizeHistory } from '../../../../access/history/log.ts';
-import { type KeyAccess, keyAccessFromHistory, unloggedPermissions } from '../../../../access/history/permissions.ts';
+import { explainUnknowns, findKeyAccess, type KeyAccess } from '../../../../access/history/permissions.ts';
+import { withUnrecordedChanges } from '../../../../access/history/unrecorded.ts';
 import { synchronizeHistory } from '../../../../access/records/synchronize.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { observeStore } from '../../../../operations/credentials/observe.ts';
@@ -15,7 +12,7 @@ import type { Plan } from '../../../../plan/plan.ts';
 import { endOf, expiryRule } from '../../../../plan/until.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
-import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
 import { didYouMean } from '../../../../util/nearest.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
@@ -47,9 +44,9 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
   if (!isComplete) terminal.warn('neither the store nor the portal can be read: recent portal events may be missing');
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);
-  else await warnOfUnrecordedChanges(context, plan, all);
-  const own = all.filter(({ user }) => given.user === undefined || user === given.user);
-  if (given.user !== undefined && own.length === 0 && all.length > 0) {
+  const observed = all.length === 0 ? all : await observeHistory(context, plan, all);
+  const isSelected = ({ user }: { readonly user: string }): boolean => (given.user ?? user) === user;
+  if (given.user !== undefined && !observed.some(isSelected) && all.length > 0) {
     const names = [...new Set(all.map(({ user }) => user))].filter((user) => user !== '');
     terminal.warn(
       `the history has no user ${quoteValue(given.user)}; ${didYouMean(given.user, names) ?? 'names are case-sensitive'}`,
@@ -57,7 +54,7 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
   }
   const asCsv = given.csv === true;
   if (given.events === true) {
-    const history = own.filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end);
+    const history = all.filter(isSelected).filter(({ at }) => Date.parse(at) >= start && Date.parse(at) < end);
     const events = history.map((event) => ({ ...event, permissions: describeRanges(event) }));
     return {
       json: () => ({ events }),
@@ -65,47 +62,29 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
     };
   }
   if (given.key !== undefined) {
-    const grants = keyAccessFromHistory(all, intervalOf({ key: Buffer.from(given.key) })).filter(
-      (grant) => (given.user ?? grant.user) === grant.user && wasHeldDuring(grant, start, end),
+    const grants = findKeyAccess(observed, given.key).filter(
+      (grant) => isSelected(grant) && wasHeldDuring(grant, start, end),
     );
     return {
-      json: () => ({ grants }),
-      text: () =>
-        asCsv
-          ? terminal.bytes(toCsv(grants, [...grantColumns, 'access', 'allowedBy']))
-          : printKeyAccess(terminal, grants),
+      json: () => ({ grants: grants.map(({ startedBy: _, ...grant }) => grant) }),
+      text: () => (asCsv ? terminal.bytes(toCsv(grants, keyAccessColumns)) : printKeyAccess(terminal, grants)),
       footer: explainUnknowns(grants),
     };
   }
-  const grants = grantsFromHistory(own).filter((grant) => wasHeldDuring(grant, start, end));
+  const grants = grantsFromHistory(observed.filter(isSelected)).filter((grant) => wasHeldDuring(grant, start, end));
   return {
     json: () => ({ grants }),
     text: () => (asCsv ? terminal.bytes(toCsv(grants, grantColumns)) : printGrants(terminal, grants)),
   };
 }
 
-/**
- * Warns if the store's users or roles differ from the history. Changes that were made with etcdctl are recorded only by
- * the next apply or upkeep.
- */
-async function warnOfUnrecordedChanges(context: Context, plan: Plan, history: AccessHistory): Promise<void> {
+/** Adds the changes that were made with etcdctl, which only the next apply or upkeep records, and warns of them. */
+async function observeHistory(context: Context, plan: Plan, recorded: AccessHistory): Promise<AccessHistory> {
   const observed = await observeStore(openWorkspace(context, plan), {});
-  if ('unknown' in observed) return;
-  const { roles, users } = observed.store;
-  const log = summarizeHistory(history);
-  const loggedRoles = (user: string): string[] => log.users.get(user)?.open.map(({ role }) => role) ?? [];
-  const differing = [
-    ...[...new Set([...roles.keys(), ...log.roles.keys()])].filter(
-      (role) => unloggedPermissions(log, role, roles.get(role), unknownAuthor).length > 0,
-    ),
-    ...[...new Set([...users.keys(), ...log.users.keys()])].filter(
-      (user) => !isDeepStrictEqual(new Set(users.get(user)), new Set(loggedRoles(user))),
-    ),
-  ];
-  if (differing.length > 0)
-    context.terminal.warn(
-      `the history lacks changes in the store to ${formatNames(differing)}; ${command('upkeep')} records them`,
-    );
+  if ('unknown' in observed) return recorded;
+  const { history, warning } = withUnrecordedChanges(recorded, observed.store, context.now());
+  if (warning !== undefined) context.terminal.warn(warning);
+  return history;
 }
 
 function formatEnd({ to, until }: Pick<RoleGrant, 'to' | 'until'>): string {
@@ -126,15 +105,6 @@ function printKeyAccess(terminal: Terminal, grants: readonly KeyAccess[]): void 
       grant.allowedBy ?? '-',
     ]),
   ]);
-}
-
-function explainUnknowns(grants: readonly KeyAccess[]): readonly string[] {
-  const notes: string[] = [];
-  if (grants.some(({ grantedBy, allowedBy }) => [grantedBy, allowedBy].includes(unknownAuthor)))
-    notes.push('a change by "unknown" has the time at which it was detected, and may be older');
-  if (grants.some(({ access }) => access === 'unknown'))
-    notes.push("the access is unknown for the time before a role's permissions were first recorded");
-  return notes;
 }
 
 function printGrants(terminal: Terminal, grants: readonly RoleGrant[]): void {
