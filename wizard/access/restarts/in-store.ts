@@ -92,6 +92,9 @@ export interface StoreSite {
   readonly signal: AbortSignal;
 }
 
+export const observeListedMembers = async ({ client, tls, signal }: StoreSite): Promise<readonly ListedObservation[]> =>
+  mapConcurrent(await client.memberList({ signal, timeoutMs }), (listed) => observeListed(listed, tls, signal));
+
 export interface SettledStore {
   readonly owed: readonly OwedRestart[];
   /** Empty if no restart was owed. */
@@ -109,8 +112,7 @@ export async function settleStoredRestarts(
 ): Promise<SettledStore> {
   const stored = await readStoredRestarts(client, signal);
   if (stored.length === 0) return { owed: [], members: [] };
-  const list = await client.memberList({ signal, timeoutMs });
-  const members = await mapConcurrent(list, (listed) => observeListed(listed, tls, signal));
+  const members = await observeListedMembers({ client, tls, signal });
   // A member without a name has never started.
   const started = members.filter(({ member }) => member !== '');
   const settled = await mapConcurrent(stored, async (each) => {

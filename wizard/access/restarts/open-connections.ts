@@ -18,7 +18,7 @@ import { synchronizePortal } from '../records/synchronize.ts';
 import { keepsConnections, readOwedRestarts, saveOwedRestarts } from './in-dir.ts';
 import { readStoredRestarts, saveStoredRestart } from './in-store.ts';
 import { findReachableMembers, observeAdmissions, observeMembers } from './observe.ts';
-import { owingMembers, settleEntry } from './settle.ts';
+import { type Admission, owingMembers, settleEntry } from './settle.ts';
 
 /** Connections or watches that a user may still have open after losing access. etcd does not report who owns them. */
 export interface OpenConnections {
@@ -95,9 +95,19 @@ async function findPowerlessNames(
   if (signIns?.every(isRefuted)) return names;
   const removed =
     plan.portal && new Set((await readRoster(plan, dir, workspace.now())).removed.map(({ name }) => name));
-  const isOutOfReach = (name: string): boolean => removed === undefined || (removed.has(name) && !held.has(name));
-  return names.filter((name) => !held.get(name)?.length && !gaining.includes(name) && isOutOfReach(name));
+  return names.filter((name) => !gaining.includes(name) && isPowerless(name, held, removed));
 }
+
+/**
+ * Whether a connection with this name can do nothing, and can't gain anything from the portal.
+ * @param held - The roles of the store's users.
+ * @param removed - The names of removed users. Undefined if there is no portal.
+ */
+export const isPowerless = (
+  name: string,
+  held: ReadonlyMap<string, readonly string[]>,
+  removed: ReadonlySet<string> | undefined,
+): boolean => !held.get(name)?.length && (removed === undefined || (removed.has(name) && !held.has(name)));
 
 /** Compares the owed restarts with the members. */
 export async function observeOwedRestarts(workspace: Workspace, options: ObserveOptions = {}): Promise<OwedRestarts> {
@@ -132,19 +142,33 @@ export async function observeOwedRestarts(workspace: Workspace, options: Observe
   const names = [...connectedNames(left.filter(({ needsRole }) => needsRole))];
   const powerless = new Set(await findPowerlessNames(workspace, reachable, { names, gaining }));
   const all = members.flatMap(({ member, isStopped }) => (isStopped ? [] : member));
-  const due = left.flatMap((entry) => {
-    const owing = owingMembers(entry, all);
-    const accepting = owing.filter((member) => admissions.of(entry, member) === 'accepts');
-    const users = entry.users.filter((user) => !(entry.needsRole && powerless.has(user)));
-    return users.map((user) => ({ kind: entry.kind, user, members: owing, accepting }));
-  });
   return {
-    open: mergeByUser(due),
+    open: listOpenConnections(left, all, powerless, admissions.of),
     ids: left.map(({ id }) => id),
     unattended: stored.flatMap(({ entry }) => settled.get(entry) ?? []),
     admissions: admissions.results,
     isReachable,
   };
+}
+
+/**
+ * Returns what each user may still have open. The function is pure.
+ * @param owed - The entries that are left after an observation.
+ * @param all - The names of the members that may be running.
+ */
+export function listOpenConnections(
+  owed: readonly OwedRestart[],
+  all: readonly string[],
+  powerless: ReadonlySet<string>,
+  admissionOf: (entry: OwedRestart, member: string) => Admission,
+): readonly OpenConnections[] {
+  const due = owed.flatMap((entry) => {
+    const owing = owingMembers(entry, all);
+    const accepting = owing.filter((member) => admissionOf(entry, member) === 'accepts');
+    const users = entry.users.filter((user) => !(entry.needsRole && powerless.has(user)));
+    return users.map((user) => ({ kind: entry.kind, user, members: owing, accepting }));
+  });
+  return mergeByUser(due);
 }
 
 const mergeByUser = (open: readonly OpenConnections[]): OpenConnections[] =>

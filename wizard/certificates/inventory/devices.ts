@@ -31,6 +31,10 @@ export function hasStoppedRenewing(device: Device, now: Date): boolean {
   return validity !== undefined && (device.hasOldScript || now >= dueTime('device', validity));
 }
 
+/** Returns the state to show for a device: `overdue` if its certificate is still valid, but it has stopped renewing. */
+export const deviceStatus = (device: Device, now: Date): Device['state'] | 'overdue' =>
+  device.state === 'valid' && hasStoppedRenewing(device, now) ? 'overdue' : device.state;
+
 const placeOf = ({ user, id, name = 'unnamed' }: Device): Pick<Observation, 'name' | 'where'> => ({
   name: `device/${user}/${id.slice(0, 8)}`,
   where: quoteIfNeeded(name),

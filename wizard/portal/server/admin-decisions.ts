@@ -49,11 +49,19 @@ function findOutcome(history: AccessHistory, id: string): AccessEvent | undefine
     .find(({ kind, user, role }) => kind === 'granted' && user === decision.user && role === decision.role);
 }
 
-/** Whether an earlier decision has done what the form asks for. An approval of another key or end date has not. */
+/** Returns the invitation that a user got after this event. */
+const findNextInvitation = (history: AccessHistory, event: AccessEvent): AccessEvent | undefined =>
+  history.slice(history.indexOf(event)).findLast(({ kind, user }) => kind === 'invited' && user === event.user);
+
+/**
+ * Whether an earlier decision has done what the form asks for. An approval of another key or end date has not, and
+ * neither has a withdrawal after which the user was invited again.
+ */
 function isDone(portal: Portal, form: DecisionForm, invitation: InvitationWithId | undefined): boolean {
   const { events } = portal.history;
   const outcome = findOutcome(events, form.id);
-  if (form.action === 'reject') return outcome?.kind === 'rejected' || outcome?.kind === 'withdrawn';
+  if (form.action === 'reject')
+    return (outcome?.kind === 'rejected' || outcome?.kind === 'withdrawn') && !findNextInvitation(events, outcome);
   if (invitation !== undefined && invitation.request === undefined)
     return invitation.approve && invitation.key === form.key && invitation.state !== 'waiting';
   if (outcome?.kind !== 'granted') return false;
@@ -83,12 +91,26 @@ async function carryOut(portal: Portal, form: DecisionForm, invitation: Invitati
   portal.log(form.action === 'approve' ? 'approved' : 'rejected', { name: invitation.name, by });
 }
 
-function changedError(outcome: AccessEvent | undefined): WizardError {
-  const last = outcome === undefined ? '' : ` (${outcome.user}: ${describeEvent(outcome)}, by ${outcome.by})`;
-  return new WizardError('answer-refused', `this was answered or changed in the meantime${last}`, {
-    hint: 'load the page again',
-  });
+function describeChange(
+  history: AccessHistory,
+  id: string,
+  invitation: InvitationWithId | undefined,
+): string | undefined {
+  if (invitation?.state === 'joined')
+    return `${invitation.name} has already joined, and the page has the command that revokes the device`;
+  const outcome = findOutcome(history, id);
+  const last = outcome && (findNextInvitation(history, outcome) ?? outcome);
+  return last && `${last.user}: ${last === outcome ? describeEvent(last) : 'invited again'}, by ${last.by}`;
 }
+
+const changedError = (change: string | undefined): WizardError =>
+  new WizardError(
+    'answer-refused',
+    `this was answered or changed in the meantime${change === undefined ? '' : ` (${change})`}`,
+    {
+      hint: 'load the page again',
+    },
+  );
 
 /**
  * Approves, rejects or withdraws. It runs one decision at a time, because two administrators may decide the same request.
@@ -102,7 +124,8 @@ export const decide = (portal: Portal, form: DecisionForm, by: string): Promise<
       form.action === 'reject' || (invitation?.state === 'waiting' && (invitation.key ?? '') === form.key);
     if (invitation !== undefined && isDecidable(invitation, portal.now()) && isAsShown)
       await carryOut(portal, form, invitation, by);
-    else if (!isDone(portal, form, invitation)) throw changedError(findOutcome(portal.history.events, form.id));
+    else if (!isDone(portal, form, invitation))
+      throw changedError(describeChange(portal.history.events, form.id, invitation));
     // The first approval may have been interrupted after it was recorded.
     else if (form.action === 'approve') await portal.access.enforce();
     return findOutcome(portal.history.events, form.id);

@@ -1,10 +1,13 @@
 // What the pages for administrators share: their frame, tables, search and links.
 
-import type { AccessHistory } from '../../access/history/events.ts';
+import { type AccessHistory, unknownAuthor } from '../../access/history/events.ts';
 import type { InvitationWithId } from '../../access/records/invitations.ts';
+import { openConnectionWarnings } from '../../access/restarts/messages.ts';
 import { basePathOf } from '../../operations/portal/contact.ts';
+import { command } from '../../util/errors/hints.ts';
 import { formatNames, formatTimestamp } from '../../util/format.ts';
 import type { PortalFiles } from '../files.ts';
+import type { RemainingAccess } from '../open-connections.ts';
 import { html, type Markup } from '../pages/page.ts';
 import { portalPage } from './pages.ts';
 
@@ -19,6 +22,8 @@ export type Filter = Readonly<{
   /** The exact name of a role, in the list of users. */
   role: string;
   invitations: 'open' | '';
+  /** The exact key whose access is shown. */
+  key: string;
 }>;
 
 export interface AdminView {
@@ -30,8 +35,7 @@ export interface AdminView {
   /** Invitations and requests that are neither used nor expired. */
   readonly pending: readonly InvitationWithId[];
   readonly history: AccessHistory;
-  /** The users whose access has ended, but whose watches etcd may still serve. */
-  readonly watching: readonly string[];
+  readonly remaining: RemainingAccess;
   readonly filter: Filter;
   readonly pageNumber: number;
   readonly now: Date;
@@ -54,6 +58,19 @@ export const historyLink = (view: AdminView, user: string): Markup =>
 
 export const time = (at: string): Markup => html`<time datetime="${at}">${formatTimestamp(at)}</time>`;
 
+/** The time of a change. Only the time at which it was noticed is known if it was made outside Quorate. */
+export const eventTime = (at: string, by: string | undefined): Markup =>
+  html`${by === unknownAuthor ? 'noticed at ' : ''}${time(at)}`;
+
+/** Keeps each date in a text on one line. */
+export const withDates = (text: string): Markup =>
+  html`${text
+    .split(/(\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?(?: UTC)?)?)/)
+    .map((part, index) => (index % 2 === 0 ? part : html`<span class="date">${part}</span>`))}`;
+
+export const alert = (message: string | undefined): Markup | '' =>
+  message === undefined ? '' : html`<p role="alert"><strong>Warning:</strong> ${message}</p>\n`;
+
 /** Whether each word of the search is in one of the texts. */
 export function matches({ filter }: AdminView, texts: readonly (string | undefined)[]): boolean {
   const all = texts.join('\n').toLowerCase();
@@ -63,20 +80,40 @@ export function matches({ filter }: AdminView, texts: readonly (string | undefin
     .every((word) => all.includes(word));
 }
 
-const watchesNotice = ({ watching }: AdminView): Markup | '' =>
-  watching.length === 0
-    ? ''
-    : html`<p role="alert">The access of ${formatNames(watching)} has ended, but etcd keeps serving watches that were open then, until its members restart. An administrator gets the steps from <code>quorate restart</code>.</p>\n`;
+function remainingAccessAlerts({ remaining: { open, unconfirmed } }: AdminView): Markup {
+  const warnings = [...openConnectionWarnings(open)];
+  if (unconfirmed.length > 0)
+    warnings.push(
+      `not every member has been seen to reject a revoked certificate of ${formatNames(unconfirmed)}; to test it: ${command('status')}`,
+    );
+  return html`${warnings.map(alert)}`;
+}
 
-export function layout(view: AdminView, path: string, content: Markup): string {
-  const { files, administrator, hasSession, pending, filter } = view;
-  const kept = withValues({ ...filter, q: '' }).map(
+function searchForm(view: AdminView, path: string): Markup {
+  const { filter } = view;
+  const kept = withValues({ ...filter, q: '', key: '' }).map(
     ([name, value]) => html`<input type="hidden" name="${name}" value="${value}">`,
   );
+  const [name, placeholder] =
+    path === '/keys'
+      ? (['key', 'A key, such as /app/config'] as const)
+      : (['q', 'Name, role, device or /key'] as const);
+  return html`<form class="search" role="search" action="${pathOf(view, path)}">${kept}<input type="search" name="${name}" value="${filter[name]}" aria-label="Search" placeholder="${placeholder}" autocapitalize="none" spellcheck="false"><button class="plain">Search</button></form>`;
+}
+
+/** Keys need not begin with a slash, so any search may be meant as one. */
+const keyLink = (view: AdminView): Markup | '' =>
+  view.filter.q === ''
+    ? ''
+    : html`<p><a href="${pathOf(view, '/keys')}${queryOf({ key: view.filter.q })}">Who can access the key “${view.filter.q}”?</a></p>`;
+
+export function layout(view: AdminView, path: string, content: Markup): string {
+  const { files, administrator, hasSession, pending } = view;
   const { length: waiting } = pending.filter(({ state }) => state === 'waiting');
   const tabs = {
     '': `People${waiting === 0 ? '' : ` (${waiting} waiting)`}`,
     '/roles': 'Roles',
+    '/keys': 'Keys',
     '/history': 'History',
   };
   const title = `Access to ${files.settings.cluster}`;
@@ -88,11 +125,13 @@ export function layout(view: AdminView, path: string, content: Markup): string {
 <form class="quiet" method="post" action="${pathOf(view, '/sign-out')}">${administrator} ${hasSession ? html`<button class="plain small">Sign out</button>` : ''}</form></div>
 <div class="bar">
 <nav aria-label="Sections">${Object.entries(tabs).map(([to, label]) => html`<a href="${pathOf(view, to)}"${to === path ? html` aria-current="page"` : ''}>${label}</a>`)}</nav>
-<form class="search" role="search" action="${pathOf(view, path)}">${kept}<input type="search" name="q" value="${filter.q}" aria-label="Search" placeholder="Name, role, device…"><button class="plain">Search</button></form>
+${searchForm(view, path)}
 </div>
-${watchesNotice(view)}${content}
+${remainingAccessAlerts(view)}${content}
+${keyLink(view)}
 <p class="quiet">Times are UTC.</p>
 </main>`,
+    'admin',
   );
 }
 

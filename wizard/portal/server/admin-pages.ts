@@ -1,4 +1,4 @@
-// The administrators' pages for roles and the history, and the page that a link opens. Only that one needs a script.
+// The administrators' pages for roles and the history, and the page that a link opens.
 
 import { describeEvent } from '../../access/history/format.ts';
 import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.ts';
@@ -6,17 +6,30 @@ import { rootUserAndRole } from '../../plan/plan.ts';
 import { pluralize } from '../../util/format.ts';
 import type { PortalFiles } from '../files.ts';
 import { describePermissions } from '../kit.ts';
-import { html } from '../pages/page.ts';
-import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.ts';
+import { html, type Markup } from '../pages/page.ts';
+import {
+  type AdminView,
+  alert,
+  eventTime,
+  historyLink,
+  layout,
+  matches,
+  pathOf,
+  queryOf,
+  table,
+  withDates,
+} from './admin-layout.ts';
 import { portalPage } from './pages.ts';
+import { noCredentialText, type Person } from './people.ts';
 
-export function rolesPage(view: AdminView, access: UsersAndRoles): string {
+export function rolesPage(view: AdminView, access: UsersAndRoles, people: readonly Person[]): string {
   const { requests, signIn } = view.files.settings;
   const holders = holdersByRole(access);
+  const lacking = new Set(people.filter(({ lacksCredential }) => lacksCredential).map(({ name }) => name));
   const rows = [...new Set([rootUserAndRole, ...access.roles.keys()])].map((name) => ({
     name,
     allows: describePermissions(effectiveRolePermissions(access, name)),
-    holders: holders.get(name)?.length ?? 0,
+    holders: holders.get(name) ?? [],
     ways: [
       ...(requests?.roles.includes(name) ? ['on request'] : []),
       ...Object.entries(signIn?.roles ?? {}).flatMap(([group, roles]) =>
@@ -24,17 +37,25 @@ export function rolesPage(view: AdminView, access: UsersAndRoles): string {
       ),
     ],
   }));
-  const shown = rows.filter(({ name, allows, ways }) => matches(view, [name, ...allows, ...ways]));
+  // Permissions are not searched as text, because that would miss a role whose prefix is shorter than the search.
+  const shown = rows.filter(({ name, ways }) => matches(view, [name, ...ways]));
+  const usersCell = (role: string, users: readonly string[]): Markup => {
+    const { length: without } = users.filter((user) => lacking.has(user));
+    const link = (q: string, text: string): Markup =>
+      html`<a href="${pathOf(view)}${queryOf({ role, q })}">${text}</a>`;
+    return html`${link('', pluralize(users.length, 'user'))}${without === 0 ? '' : html`<br><small>${link(noCredentialText, `${without} with ${noCredentialText}`)}</small>`}`;
+  };
   const content = table(view, ['Role', 'Allows', 'Users', 'Offered'], shown, ({ name, allows, holders, ways }) => [
     name,
     html`<ul>${allows.map((line) => html`<li>${line}</li>`)}</ul>`,
-    html`<a href="${pathOf(view)}${queryOf({ role: name })}">${pluralize(holders, 'user')}</a>`,
+    usersCell(name, holders),
     ways.join(', ') || 'by an administrator',
   ]);
   return layout(view, '/roles', html`<h2>${pluralize(shown.length, 'role')}</h2>${content}`);
 }
 
-export function historyPage(view: AdminView): string {
+/** @param warning - Names the changes in the store that the history lacks. */
+export function historyPage(view: AdminView, warning: string | undefined): string {
   const { user } = view.filter;
   const events = view.history.filter(
     (event) =>
@@ -42,15 +63,15 @@ export function historyPage(view: AdminView): string {
       matches(view, [event.user, event.by, event.at, describeEvent(event), event.reason]),
   );
   const content = table(view, ['Time', 'User', 'Event', 'By'], events.toReversed(), (event) => [
-    time(event.at),
+    eventTime(event.at, event.by),
     event.user === '' ? '' : historyLink(view, event.user),
-    html`${describeEvent(event)}${event.reason === undefined ? '' : html`<br><small>${event.reason}</small>`}`,
+    html`${withDates(describeEvent(event))}${event.reason === undefined ? '' : html`<br><small>${event.reason}</small>`}`,
     event.by,
   ]);
   return layout(
     view,
     '/history',
-    html`<div class="top"><h2>${pluralize(events.length, 'event')}${user === '' ? '' : ` of ${user}`}</h2><a href="${pathOf(view, '/history.csv')}">Download all grants as CSV</a></div>${content}`,
+    html`${alert(warning)}<div class="top"><h2>${pluralize(events.length, 'event')}${user === '' ? '' : ` of ${user}`}</h2><p class="links">${user === '' ? '' : html`<a href="${pathOf(view, '/history')}">Events of all users</a> `}<a href="${pathOf(view, '/history.csv')}">Download all grants as CSV</a></p></div>${content}`,
   );
 }
 

@@ -1,17 +1,23 @@
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
-import { grantColumns, toCsv } from '../../access/history/csv.ts';
-import { grantsFromHistory } from '../../access/history/grants.ts';
-import { readAccess } from '../../access/live.ts';
+import type { AccessHistory } from '../../access/history/events.ts';
+import { withUnrecordedChanges } from '../../access/history/unrecorded.ts';
+import { type AccessQuery, readAccess } from '../../access/live.ts';
 import { listDevices } from '../../access/records/devices.ts';
+import { readKitRecords } from '../../access/records/dir-report.ts';
+import { storeCallOptions } from '../../access/records/sealed.ts';
 import { readAccessFacts } from '../../access/sync.ts';
 import { basePathOf } from '../../operations/portal/contact.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { sanitizeText } from '../enrolment/enrolment.ts';
+import { observeRemainingAccess } from '../open-connections.ts';
+import { grantsCsv } from './admin-csv.ts';
 import { decide, decisionSchema, isDecidable, readInvitations } from './admin-decisions.ts';
-import { type AdminView, type Filter, queryOf } from './admin-layout.ts';
+import { type AdminView, type Filter, pathOf, queryOf } from './admin-layout.ts';
 import { adminLinkPage, historyPage, rolesPage } from './admin-pages.ts';
 import { sessionLifetimeMs } from './administrators.ts';
+import { emptyKeysPage, keysPage } from './keys-page.ts';
+import { listPeople } from './people.ts';
 import { peoplePage } from './people-page.ts';
 import {
   cookieHeader,
@@ -19,6 +25,7 @@ import {
   jsonResponse,
   type PortalRequest,
   type PortalResponse,
+  type Route,
   type Routes,
   readCookie,
   redirect,
@@ -26,6 +33,9 @@ import {
 } from './route.ts';
 
 const cookie = 'administrator';
+/** Carries the ID of a decision's event to the next page, which shows it once. */
+const decidedCookie = 'decided';
+const decidedSeconds = 60;
 const readTimeoutMs = 20_000;
 
 const linkSchema = z.object({ token: z.string(), tab: z.string().min(32).optional() });
@@ -52,6 +62,7 @@ const filterOf = (query: URLSearchParams): Filter => ({
   user: query.get('user') ?? '',
   role: query.get('role') ?? '',
   invitations: query.get('invitations') === 'open' ? 'open' : '',
+  key: query.get('key') ?? '',
 });
 
 async function viewOf(request: PortalRequest): Promise<AdminView> {
@@ -66,48 +77,88 @@ async function viewOf(request: PortalRequest): Promise<AdminView> {
     invitations,
     pending: invitations.filter((each) => isDecidable(each, now)),
     history: portal.history.events,
-    watching: await portal.access.usersWithWatches(),
+    remaining: await observeRemainingAccess(portal),
     filter: filterOf(query),
     pageNumber: Number.parseInt(query.get('page') ?? '', 10) || 1,
     now,
   };
 }
 
-const accessOf = async ({ portal }: PortalRequest) =>
-  readAccess((await portal.connection()).store.client, AbortSignal.timeout(readTimeoutMs));
+async function observeHistory({ portal }: PortalRequest, history: AccessHistory) {
+  const store = await readAccess((await portal.connection()).store.client, AbortSignal.timeout(readTimeoutMs));
+  return withUnrecordedChanges(history, store, portal.now());
+}
 
-async function people(request: PortalRequest): Promise<PortalResponse> {
-  const { portal, query } = request;
-  const view = await viewOf(request);
+async function readPeople({ portal }: PortalRequest, view: AdminView, scope: AccessQuery = {}) {
   const { store, records } = await portal.connection();
-  const showsPermissions = query.has('done') || view.pending.some(({ state }) => state === 'waiting');
-  const [facts, stored, revocations] = await Promise.all([
-    readAccessFacts(await portal.access.site(false), showsPermissions ? {} : { roles: [] }),
+  const [facts, stored, revocations, kits] = await Promise.all([
+    readAccessFacts(await portal.access.site(false), scope),
     records.certificates(),
     portal.register.revocations(),
+    readKitRecords(store),
   ]);
   const known = { issued: [...stored, ...portal.register.issued], revocations, history: view.history };
   const devices = listDevices(known, portal.files.settings, store.sealId, view.now);
-  const last = view.history.find(({ id }) => id === query.get('done'));
-  return htmlResponse(peoplePage(view, { facts, devices, last }));
+  return { facts, people: listPeople(view, { facts, devices, kits }) };
+}
+
+type Page = (request: PortalRequest, view: AdminView) => Promise<PortalResponse>;
+
+/** A search that begins with a slash is for a key, on every page. */
+const searchable =
+  (page: Page): Route =>
+  async (request) => {
+    const view = await viewOf(request);
+    const key = request.query.get('q')?.trim() ?? '';
+    return key.startsWith('/') ? redirect(pathOf(view, '/keys') + queryOf({ key })) : page(request, view);
+  };
+
+const people: Page = async (request, view) => {
+  const decided = readCookie(request, decidedCookie);
+  const last = view.history.find(({ id }) => id === decided);
+  const showsPermissions = last !== undefined || view.pending.some(({ state }) => state === 'waiting');
+  const page = peoplePage(view, { ...(await readPeople(request, view, showsPermissions ? {} : { roles: [] })), last });
+  return { ...htmlResponse(page), ...(last && { headers: { 'set-cookie': cookieHeader(decidedCookie, '', 0) } }) };
+};
+
+const roles: Page = async (request, view) => {
+  const { facts, people } = await readPeople(request, view);
+  return htmlResponse(rolesPage(view, facts.store, people));
+};
+
+const keys: Page = async (request, view) => {
+  if (view.filter.key === '') return htmlResponse(emptyKeysPage(view));
+  const { facts, people } = await readPeople(request, view);
+  const { enabled } = await (await request.portal.connection()).store.client.auth.status(storeCallOptions);
+  const observed = withUnrecordedChanges(view.history, facts.store, view.now);
+  return htmlResponse(keysPage(view, { ...observed, store: facts.store, people, isAuthEnabled: enabled }));
+};
+
+const history: Page = async (request, view) =>
+  htmlResponse(historyPage(view, (await observeHistory(request, view.history)).warning));
+
+async function historyCsv(request: PortalRequest): Promise<PortalResponse> {
+  await administratorOf(request);
+  const observed = await observeHistory(request, await request.portal.history.synchronize());
+  return { type: 'text/csv; charset=utf-8', body: grantsCsv(observed.history, filterOf(request.query).key) };
 }
 
 async function submitDecision(request: PortalRequest): Promise<PortalResponse> {
   const { portal, query, body } = request;
   const outcome = await decide(portal, decisionSchema.parse(body), await administratorOf(request));
-  const shown = queryOf({ ...filterOf(query), page: query.get('page') ?? '', done: outcome?.id ?? '' });
-  return redirect(`${basePathOf(portal.files.contact)}/people${shown}`);
+  const shown = queryOf({ ...filterOf(query), page: query.get('page') ?? '' });
+  return redirect(pathOf(portal) + shown, {
+    'set-cookie': cookieHeader(decidedCookie, outcome?.id ?? '', decidedSeconds),
+  });
 }
 
 export const adminRoutes: Routes = {
-  'GET /people': people,
+  'GET /people': searchable(people),
   'POST /people': submitDecision,
-  'GET /people/roles': async (request) => htmlResponse(rolesPage(await viewOf(request), await accessOf(request))),
-  'GET /people/history': async (request) => htmlResponse(historyPage(await viewOf(request))),
-  'GET /people/history.csv': async (request) => ({
-    type: 'text/csv; charset=utf-8',
-    body: toCsv(grantsFromHistory((await viewOf(request)).history), grantColumns),
-  }),
+  'GET /people/roles': searchable(roles),
+  'GET /people/keys': searchable(keys),
+  'GET /people/history': searchable(history),
+  'GET /people/history.csv': historyCsv,
   'GET /people/link': ({ portal }) => htmlResponse(adminLinkPage(portal.files)),
   'POST /people/link': async (request) => {
     const { token, tab } = linkSchema.parse(request.body);

@@ -3,12 +3,10 @@
 import { createPublicKey } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.ts';
-import { type RoleReport, reportAccess, roleRemarks, type UserReport } from '../../access/desired/report.ts';
-import type { AccessEvent, AccessHistory } from '../../access/history/events.ts';
+import { type RoleReport, roleRemarks, type UserReport } from '../../access/desired/report.ts';
+import type { AccessEvent } from '../../access/history/events.ts';
 import { describeEvent } from '../../access/history/format.ts';
-import { groupByUser } from '../../access/history/grants.ts';
 import { isPending } from '../../access/records/decisions.ts';
-import type { Device } from '../../access/records/devices.ts';
 import {
   type AccessRequestTerms,
   describeProof,
@@ -22,19 +20,31 @@ import {
   rolePermissions,
   type UserAccess,
 } from '../../access/resulting.ts';
-import { formatEndDate, toPlanExpiry } from '../../plan/until.ts';
-import { formatTimestamp, pluralize } from '../../util/format.ts';
+import { formatExactEndDate, toPlanExpiry } from '../../plan/until.ts';
+import { pluralize } from '../../util/format.ts';
 import { outlastWarning } from '../decisions.ts';
 import { maxReasonLength } from '../enrolment/request.ts';
 import { html, type Markup } from '../pages/page.ts';
-import { type AdminView, historyLink, layout, matches, pathOf, queryOf, table, time } from './admin-layout.ts';
+import { deviceCommand, userCommands } from './admin-commands.ts';
+import {
+  type AdminView,
+  historyLink,
+  layout,
+  matches,
+  pathOf,
+  queryOf,
+  table,
+  time,
+  withDates,
+} from './admin-layout.ts';
+import { noAccessText, noCredentialText, type Person, type Status } from './people.ts';
 
 /** Where a form is sent. The page that follows shows the same rows. */
 const actionOf = (view: AdminView): string =>
   pathOf(view) + queryOf({ ...view.filter, page: view.pageNumber > 1 ? String(view.pageNumber) : '' });
 
 const roleList = (roles: readonly HeldRole[]): Markup =>
-  html`<ul>${roles.map((role) => html`<li>${describeRole(role)}</li>`)}</ul>`;
+  html`<ul>${roles.map((role) => html`<li>${withDates(describeRole(role, formatExactEndDate))}</li>`)}</ul>`;
 
 /** The end date that the approver accepts or changes. */
 function endDateField(
@@ -43,21 +53,22 @@ function endDateField(
   { name, roles, proposedUntil, endedAt }: UserAccess,
 ): Markup {
   const field = (label: string, value = ''): Markup =>
-    html`<label>Last day of access (${label})<input type="date" name="until" value="${value}" min="${now.toISOString().slice(0, 10)}" max="9999-12-31"></label>`;
+    html`<label>Last day of access (${withDates(label)})<input type="date" name="until" value="${value}" min="${now.toISOString().slice(0, 10)}" max="9999-12-31"></label>`;
   if (request.until !== undefined) return field('if not as requested');
-  if (endedAt !== undefined) return field(`the access of ${name} ended ${formatEndDate(endedAt)}; empty for none`);
+  if (endedAt !== undefined) return field(`the access of ${name} ended ${formatExactEndDate(endedAt)}; empty for none`);
   const held = roles.find(({ role }) => role === request.role)?.until;
   const proposed = held === undefined ? proposedUntil : toPlanExpiry(held);
   if (proposed === undefined) return field('optional');
   const origin = held === undefined ? `as for the other roles of ${name}` : `as ${name} has this role now`;
+  const exact = proposed.includes('T') ? `, until ${formatExactEndDate(proposed)}` : '';
   return html`<input type="hidden" name="proposed" value="${proposed}">
-${field(`${origin}; clear it for none`, proposed.slice(0, 10))}`;
+${field(`${origin}${exact}; clear it for none`, proposed.slice(0, 10))}`;
 }
 
 function requestedAccess({ role, until, reason }: AccessRequestTerms, present: UserAccess, facts: AccessFacts): Markup {
   const warning = outlastWarning(present, until);
   return html`<p>It allows: ${rolePermissions(facts.store, role).join(', ') || 'nothing yet'}</p>
-${until === undefined ? '' : html`<p>Requested until ${formatEndDate(until)}${warning === undefined ? '' : html`; <strong class="expired">${warning}</strong>`}</p>`}
+${until === undefined ? '' : html`<p>Requested until ${withDates(formatExactEndDate(until))}${warning === undefined ? '' : html`; <strong class="expired">${withDates(warning)}</strong>`}</p>`}
 <blockquote>${reason}</blockquote>`;
 }
 
@@ -105,42 +116,6 @@ function expiredRequests(view: AdminView): Markup | '' {
   return html`<details><summary>${pluralize(lines.length, 'request')} expired without a decision</summary><ul>${lines}</ul></details>`;
 }
 
-/** A user, with everything that the list shows and searches. */
-interface Person extends UserReport {
-  readonly devices: readonly Device[];
-  /** The invitations that have not expired, or else the last one if it was never used. */
-  readonly invitations: readonly InvitationWithId[];
-  /** When and why the user lost their last role, if they have none left. */
-  readonly ended: string | undefined;
-}
-
-function describeEnd(events: AccessHistory): string | undefined {
-  const event = events.findLast(({ kind }) => kind === 'expired' || kind === 'revoked' || kind === 'removed');
-  if (event === undefined || event.kind === 'removed') return undefined;
-  const { kind, role, at, until, by, reason } = event;
-  if (kind === 'expired') return `access ended ${formatEndDate(until ?? at)}: role ${role} expired`;
-  return `access ended ${formatTimestamp(at)}: role ${role} revoked by ${by}${reason ? ` (${reason})` : ''}`;
-}
-
-function listPeople({ invitations, history, now }: AdminView, { facts, devices }: People): readonly Person[] {
-  const devicesOf = groupByUser(devices);
-  const eventsOf = groupByUser(history);
-  const invitationsOf = groupByUser(
-    invitations.flatMap((each) => (each.method === undefined ? { ...each, user: each.name } : [])),
-  );
-  return reportAccess(facts).map((user) => {
-    const removedAt = facts.removals.get(user.name)?.at ?? '';
-    return {
-      ...user,
-      devices: devicesOf.get(user.name) ?? [],
-      invitations: (invitationsOf.get(user.name) ?? []).filter(
-        (each, index) => each.at > removedAt && (isPending(each, now) || (index === 0 && each.state !== 'joined')),
-      ),
-      ended: user.grants.length === 0 ? describeEnd(eventsOf.get(user.name) ?? []) : undefined,
-    };
-  });
-}
-
 const isOpen = ({ now }: AdminView, { ended }: Person, invitation: InvitationWithId): boolean =>
   ended === undefined && isPending(invitation, now);
 
@@ -167,17 +142,16 @@ function invitationLine(view: AdminView, person: Person, invitation: InvitationW
 <input type="hidden" name="id" value="${id}"><button name="action" value="reject" class="plain small" aria-label="Withdraw the invitation of ${name}">Withdraw</button></form></li>`;
 }
 
-function deviceLine({ ended }: Person, { id, name, state, renewed }: Device): Markup {
-  const shown =
-    state === 'valid' && ended !== undefined
-      ? html`<span class="expired">no access</span>`
-      : html`<span class="${state}">${state}</span>`;
-  return html`<li>${name ?? 'unnamed'} ${shown} <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, renewed ${time(renewed)}`}</small></li>`;
+const statusText = ({ text, tone }: Status): Markup => html`<span class="${tone}">${text}</span>`;
+
+function deviceLine(device: Person['devices'][number]): Markup {
+  const { id, name, status, renewed } = device;
+  return html`<li>${name ?? 'unnamed'} ${statusText(status)} <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, renewed ${time(renewed)}`}</small> ${deviceCommand(device)}</li>`;
 }
 
 interface People {
   readonly facts: AccessFacts;
-  readonly devices: readonly Device[];
+  readonly people: readonly Person[];
   /** What the administrator has just done. */
   readonly last: AccessEvent | undefined;
 }
@@ -185,22 +159,30 @@ interface People {
 const origins = { plan: 'plan', request: 'request', 'sign-in': 'single sign-on', store: 'etcd API' } as const;
 
 function roleTag(user: Pick<UserReport, 'owner'>, grant: RoleReport): Markup {
-  const remarks = roleRemarks(user, grant).join(', ');
-  return html`<span class="tag">${grant.role}${remarks === '' ? '' : html` <small${grant.state === 'active' ? '' : html` class="expired"`}>${remarks}</small>`}</span>`;
+  const remarks = roleRemarks(user, grant, formatExactEndDate).join(', ');
+  return html`<span class="tag">${grant.role}${remarks === '' ? '' : html` <small${grant.state === 'active' ? '' : html` class="expired"`}>${withDates(remarks)}</small>`}</span>`;
 }
 
 function cellsOf(view: AdminView, person: Person): readonly (Markup | string)[] {
-  const { name, owner, grants, devices, invitations, ended } = person;
+  const { name, owner, grants, devices, credentials, invitations, ended, expired, remaining } = person;
   const lines = [
-    ...devices.map((each) => deviceLine(person, each)),
+    ...devices.map(deviceLine),
+    ...credentials.map((each) => html`<li>${statusText(each)}</li>`),
     ...invitations.map((each) => invitationLine(view, person, each)),
+    ...(remaining === undefined ? [] : [html`<li><strong class="revoked">${remaining}</strong></li>`]),
+    ...(person.lacksCredential ? [html`<li><small class="expired">${noCredentialText}</small></li>`] : []),
   ];
-  const none = ended === undefined ? html`<small>none</small>` : html`<small class="expired">${ended}</small>`;
+  const notes = [ended ?? [], expired]
+    .flat()
+    .map((note) => html`<div><small class="expired">${withDates(note)}</small></div>`);
   return [
     historyLink(view, name),
-    grants.length === 0 ? none : html`${grants.map((grant) => roleTag(person, grant))}`,
+    grants.length + notes.length === 0
+      ? html`<small>none</small>`
+      : html`${grants.map((grant) => roleTag(person, grant))}${notes}`,
     origins[owner],
-    lines.length === 0 ? html`<small>none from the portal</small>` : html`<ul>${lines}</ul>`,
+    html`<ul>${lines}</ul>`,
+    userCommands(person),
   ];
 }
 
@@ -208,8 +190,13 @@ const searchedTexts = (view: AdminView, person: Person): readonly (string | unde
   person.name,
   origins[person.owner],
   person.ended,
-  ...person.grants.flatMap((grant) => [grant.role, ...roleRemarks(person, grant)]),
-  ...person.devices.flatMap((each) => [each.name, each.id, each.state]),
+  person.remaining,
+  ...person.expired,
+  person.grants.length === 0 && person.remaining === undefined ? noAccessText : undefined,
+  person.lacksCredential ? noCredentialText : undefined,
+  ...person.grants.flatMap((grant) => [grant.role, ...roleRemarks(person, grant, formatExactEndDate)]),
+  ...person.devices.flatMap((each) => [each.name, each.id, each.status.text]),
+  ...person.credentials.map(({ text }) => text),
   ...person.invitations.map((each) => invitationState(view, person, each)),
 ];
 
@@ -226,21 +213,19 @@ function userList(view: AdminView, all: readonly Person[]): Markup {
       ? html`<a href="${pathOf(view)}?invitations=open">${pluralize(invited.length, 'open invitation')}</a>`
       : html`<a href="${pathOf(view)}">All users</a>`;
   return html`<div class="top"><h2>${pluralize(shown.length, 'user')}${selection}</h2>${link}</div>
-${table(view, ['User', 'Roles', 'Source', 'Devices'], shown, (person) => cellsOf(view, person))}`;
+${table(view, ['User', 'Roles', 'Source', 'Credentials', 'Commands'], shown, (person) => cellsOf(view, person))}`;
 }
 
-export function peoplePage(view: AdminView, people: People): string {
-  const { facts, last } = people;
+export function peoplePage(view: AdminView, { facts, people, last }: People): string {
   const waiting = view.pending
     .filter(({ state, name, request }) => state === 'waiting' && matches(view, [name, request?.role, request?.reason]))
     .toReversed();
   return layout(
     view,
     '',
-    html`${last === undefined ? '' : html`<div role="status"><p>${last.user}: ${describeEvent(last)}</p>${last.kind === 'granted' ? roleList(resultingAccess(facts, last.user).roles) : ''}</div>`}
+    html`${last === undefined ? '' : html`<div role="status"><p>${last.user}: ${withDates(describeEvent(last))}</p>${last.kind === 'granted' ? roleList(resultingAccess(facts, last.user).roles) : ''}</div>`}
 ${waiting.length === 0 ? '' : html`<h2>Waiting for approval</h2><div class="cards">${waiting.map((each) => waitingCard(view, each, facts))}</div>`}
 ${expiredRequests(view)}
-${userList(view, listPeople(view, people))}
-<p class="quiet">To end access: <code>quorate device revoke ID</code>, <code>quorate user revoke NAME ROLE</code> or <code>quorate user remove NAME</code>.</p>`,
+${userList(view, people)}`,
   );
 }

@@ -98,6 +98,7 @@ export const pageRequests: readonly PageRequest[] = [
   read('GET /sign-in/terminal', '/sign-in/terminal', '#code'),
   read('GET /people', '/people', 'th >> text=root'),
   read('GET /people/roles', '/people/roles', 'th >> text=writer'),
+  read('GET /people/keys', '/people/keys?key=/app/x', 'th >> text=app'),
   read('GET /people/history', '/people/history', 'text=Download all grants'),
   {
     route: 'GET /people/history.csv',

@@ -1,7 +1,7 @@
 import { verificationsJson } from '../../../../access/probes/verification.ts';
 import type { Device } from '../../../../access/records/devices.ts';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
-import { hasStoppedRenewing, renewalHintOf } from '../../../../certificates/inventory/devices.ts';
+import { deviceStatus, hasStoppedRenewing, renewalHintOf } from '../../../../certificates/inventory/devices.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { endCredentials } from '../../../../operations/credentials/end.ts';
 import { type ExitCode, WizardError } from '../../../../util/errors/errors.ts';
@@ -31,7 +31,7 @@ export async function deviceListCommand(context: Context, given: Options<'device
   return { json: () => ({ devices }), text: () => printDevices(context, devices) };
 }
 
-function printDevices({ terminal }: Context, devices: readonly (Device & { readonly overdue: boolean })[]): void {
+function printDevices({ terminal, now }: Context, devices: readonly (Device & { readonly overdue: boolean })[]): void {
   if (devices.length === 0) {
     terminal.say('no device has a certificate from the portal');
     return;
@@ -44,7 +44,7 @@ function printDevices({ terminal }: Context, devices: readonly (Device & { reado
         each.user,
         shortId(each),
         each.name ?? '-',
-        each.overdue && each.state === 'valid' ? 'overdue' : each.state,
+        deviceStatus(each, now()),
         time(each.added),
         time(each.renewed),
         time(each.validUntil),

@@ -1,10 +1,16 @@
-import { dayMs, daysLeft, type Ledger, type LedgerEntry } from '#pki';
+import { dayMs } from '#pki';
 import { type RoleReport, roleRemarks, type UserReport } from '../../../../access/desired/report.ts';
 import { isAwaitingApproval, isPending } from '../../../../access/records/decisions.ts';
-import type { InvitationWithId, IssuedCertificate } from '../../../../access/records/invitations.ts';
+import type { InvitationWithId } from '../../../../access/records/invitations.ts';
 import { readPortalUsers } from '../../../../access/records/synchronize.ts';
-import { hostAdminUri } from '../../../../artifacts/members.ts';
 import { needsCaImport } from '../../../../artifacts/missing-ca.ts';
+import {
+  type CertificateHolder,
+  type CertificateStatus,
+  certificateStatus,
+  certifications,
+  mayBeUnrecorded,
+} from '../../../../certificates/user-certificates.ts';
 import { currentAdoptedUsers } from '../../../../dir/adoption.ts';
 import { withDirLedger } from '../../../../dir/authority.ts';
 import { namesWithPassword } from '../../../../operations/credentials/list.ts';
@@ -56,7 +62,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
       invitation: invitationOf(invitations.get(user.name), now),
     }));
   const users = (await needsCaImport(plan, context.dir))
-    ? listWith(() => ({ validUntil: undefined }))
+    ? listWith(() => ({}))
     : await withDirLedger(context, (ledger) => listWith(certifications(ledger, now)));
   const soonest = expiringOf(given, now);
   const shown = users.filter(({ validUntil }) => soonest === undefined || (validUntil ?? '') < soonest);
@@ -68,7 +74,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
         rolesText(user, report.unknown === undefined, endDateFormatOf(terminal)) || '-',
         user.key,
         user.passwordUnknown ? 'unknown' : user.password ? 'yes' : 'no',
-        certificateWords(user, now, adopted.has(user.name) || user.key === 'existing' ? 'unknown' : 'none'),
+        certificateWords(user, certificateStatus(user, mayBeUnrecorded(user, adopted), now)),
       ]);
       terminal.table([['USER', 'ROLES', 'KEY', 'PASSWORD', 'CERTIFICATE'], ...rows]);
       if (shown.some(({ needsInvitation }) => needsInvitation))
@@ -91,11 +97,10 @@ export async function userListCommand(context: Context, given: Options<'user lis
 const isPasswordUnknown = ({ name, key, password }: ListedUser, adopted: ReadonlySet<string>): boolean =>
   !password && (key === 'unknown' || key === 'existing' || adopted.has(name));
 
-export interface ListedUser extends UserReport {
+export interface ListedUser extends UserReport, CertificateHolder {
   /** The roles that the user holds; the intended ones if the store could not be read. */
   readonly roles: readonly string[];
   readonly until: Readonly<Record<string, string>>;
-  readonly key: 'here' | 'elsewhere' | 'existing' | 'portal' | 'sign-in' | 'request' | 'unknown';
   readonly password: boolean;
 }
 
@@ -142,41 +147,6 @@ export function rolesText(user: ListedUser, isObserved: boolean, formatDate: End
   return user.grants.map(textOf).join(', ');
 }
 
-/**
- * Returns a function that determines when a user's certificate expires, or whether it is revoked. Its `issued` argument
- * is the latest certificate that the portal issued to that user.
- */
-function certifications(ledger: Ledger, now: Date) {
-  const portalCaRevokedAt = [...ledger.select({ now, profiles: ['intermediate'], states: ['revoked'] })]
-    .map(({ revocation }) => revocation?.at ?? '')
-    .sort()
-    .at(-1);
-  return (user: ListedUser, issued: IssuedCertificate | undefined): Omit<Certification, 'invitation'> => {
-    const isOfPortal = ['portal', 'sign-in', 'request'].includes(user.key);
-    if (isOfPortal && issued !== undefined && ledger.find(issued.serial)?.revocation === undefined)
-      return { validUntil: issued.ends };
-    const latest = latestCertificate(ledger, user, now);
-    if (latest !== undefined && !(isOfPortal && latest.at <= (portalCaRevokedAt ?? '')))
-      return { validUntil: latest.notAfter };
-    const [earlier] = ledger.select({ now, subject: user.name, profiles: ['client'] });
-    return { validUntil: undefined, ...(earlier !== undefined && { revoked: true }) };
-  };
-}
-
-/** The user's most recently issued certificate that is not revoked. */
-function latestCertificate(ledger: Ledger, { name, key }: ListedUser, now: Date): LedgerEntry | undefined {
-  // Skip the certificates of the hosts, which also have root as their subject.
-  const isUsable = ({ revocation, names }: LedgerEntry): boolean =>
-    revocation === undefined && !names.some((each) => each.startsWith(hostAdminUri('')));
-  const entries = ledger.select({ now, subject: name, profiles: ['client'], order: 'issue', reverse: true });
-  // Imported serial numbers are not chronological, so these entries are sorted by time. The portal's are chronological,
-  // and it issues hundreds for each user, so there the first usable entry is taken.
-  if (key === 'here' || key === 'elsewhere' || key === 'existing')
-    return [...entries].filter(isUsable).sort((a, b) => b.at.localeCompare(a.at))[0];
-  for (const entry of entries) if (isUsable(entry)) return entry;
-  return undefined;
-}
-
 const invitationWords = {
   open: 'invited, not used yet',
   waiting: 'waits for quorate user approve',
@@ -196,32 +166,20 @@ function invitationOf(found: InvitationWithId | undefined, now: Date): Invitatio
   return { state: isPending(found, now) ? state : 'ended', ends };
 }
 
-interface Certification {
-  readonly validUntil: string | undefined;
-  readonly revoked?: boolean;
+interface Enrolment {
   /** Whether the user's kit has missed a CA rotation, so that the user needs a new invitation. */
   readonly needsInvitation?: boolean;
   readonly invitation: Invitation | undefined;
 }
 
-/**
- * Returns the text for the CERTIFICATE column.
- * @param unrecorded - The text to show if the ledger has no certificate for the user.
- */
-function certificateWords(
-  { validUntil, revoked, invitation, needsInvitation }: Certification,
-  now: Date,
-  unrecorded: string,
-): string {
+/** Returns the text for the CERTIFICATE column. */
+function certificateWords({ invitation, needsInvitation }: Enrolment, { state, text }: CertificateStatus): string {
   const isInvited = invitation !== undefined && invitation.state !== 'ended';
   if (needsInvitation) return isInvited ? invitationWords[invitation.state] : 'needs a new invitation';
-  const left = validUntil === undefined ? -1 : daysLeft({ notAfter: new Date(validUntil) }, now);
-  if (left >= 0 && invitation?.state === 'open') return `${daysWords(left)}; invited again`;
-  if (invitation !== undefined && (left < 0 || invitation.state !== 'ended')) return invitationWords[invitation.state];
-  return validUntil === undefined ? (revoked ? 'revoked' : unrecorded) : daysWords(left);
+  if (state === 'valid' && invitation?.state === 'open') return `${text}; invited again`;
+  if (invitation !== undefined && (state !== 'valid' || isInvited)) return invitationWords[invitation.state];
+  return text;
 }
-
-const daysWords = (left: number): string => (left < 0 ? 'expired' : `${pluralize(left, 'day')} left`);
 
 /** Returns the cut-off time for `--expiring` in ISO 8601, or undefined without that option. */
 function expiringOf({ expiring }: Options<'user list'>, now: Date): string | undefined {
