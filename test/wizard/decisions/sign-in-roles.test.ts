@@ -159,6 +159,11 @@ const observations: Readonly<Record<string, readonly [Given, expected: string, r
     'team',
   ],
   'a restored store has revoked nothing': [{ events: [...events, ...member] }, '', ''],
+  'a restored store has lost a direct grant for good': [
+    { events: [...events, ...member, { ...requested('dev'), source: 'store' }] },
+    'revoked dev admin',
+    '',
+  ],
   'a direct revocation from a portal user': [
     { events: [...events, ...member], storedUsers: { sam: 'ops' } },
     'revoked team unknown',
