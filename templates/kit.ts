@@ -28,6 +28,8 @@ export interface Kit extends KitSettings {
   readonly isRoot: boolean;
   /** Whether the kit includes the scripts that renew it through the portal. */
   readonly renews?: boolean;
+  /** Where and when to sign in again, if the user's provider allows no renewal. */
+  readonly signInAgain?: string;
   /** Whether its key or the members' is ML-DSA, which few clients support. */
   readonly needsMlDsa?: boolean;
   /** A key or prefix that the user may read, for the test command. */
@@ -48,6 +50,10 @@ const permissionText = ({ isRoot, permissions }: Kit): string => {
   if (permissions.length === 0) return 'You can sign in, but you have no permissions until you are given a role.';
   return `With this client kit, you can\n\n${permissions.map((permission) => `- ${permission}`).join('\n')}`;
 };
+
+const laterPermissionsText = `
+
+This and the test command below date from when the kit was issued. ${markdownCode('sh renew.sh')} prints your current permissions.`;
 
 function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
   if (needsPassword !== true) return [];
@@ -100,8 +106,9 @@ For such a client, ask your administrator to create a kit with ${markdownCode('q
 const etcdctlText = `To install etcdctl, run ${markdownCode(etcdctlSources.debian)} on Debian and Ubuntu, or ${markdownCode(etcdctlSources.macos)} on macOS.
 For other systems, download it from <${etcdctlSources.releases}>.`;
 
-const renewalText = ({ renews }: Kit): string =>
-  renews === true
+function renewalText({ renews, signInAgain }: Kit): string {
+  if (signInAgain !== undefined) return `\nYour sign-in provider allows no renewal. For a new kit, ${signInAgain}.\n`;
+  return renews === true
     ? `
 Your certificate is short-lived. If you did not enable automatic renewal when you installed this kit, do it now. On Linux and macOS:
 
@@ -117,6 +124,7 @@ If a service uses this kit, have each renewal restart or reload that service (on
 ${commands(reloadExample)}
 `
     : '\nMost client libraries read the certificate only at startup: restart your service after you replace the certificate.\n';
+}
 
 const mlDsaText = `This kit needs a client that supports ML-DSA certificates (experimental) and TLS 1.3:
 
@@ -130,7 +138,7 @@ Earlier builds of etcdctl and browsers can't connect.`;
 export function kitReadme(kit: Kit): string {
   return `# ${escapeMarkdown(kit.user)} on ${escapeMarkdown(kit.cluster)}
 
-${permissionText(kit)}
+${permissionText(kit)}${kit.renews === true && kit.signInAgain === undefined ? laterPermissionsText : ''}
 
 ${applicationSection(kit)}## Connect with etcdctl
 

@@ -1,5 +1,5 @@
 # Moves this client kit from the folder $from to $to, sets up its renewal, and loads and tests it. It can be repeated.
-# The portal's page sets those two variables. The portal puts name, cluster, example and releases in front of this.
+# The portal's page sets those two variables. The portal puts name, cluster, again, example and releases in front of this.
 $ErrorActionPreference = 'Stop'
 
 # The key is last, so a kit with the same key keeps its files, which a renewal may have updated.
@@ -51,6 +51,9 @@ Set-Location $to
 Get-Content "$name.ps1" -Raw | Invoke-Expression
 # Windows PowerShell would stop at a program's first line on stderr.
 $ErrorActionPreference = 'Continue'
-powershell -NoProfile -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily
-if (-not $?) { Write-Warning 'automatic renewal does not work yet, so the kit expires within days; README.md says how to enable it' }
+if ($again) { "your sign-in provider allows no renewal; for a new kit, $again" }
+else {
+  powershell -NoProfile -ExecutionPolicy Bypass -File renew-kit.ps1 -Daily
+  if (-not $?) { Write-Warning 'automatic renewal does not work yet, so the kit expires within days; README.md says how to enable it' }
+}
 Test-Kit

@@ -4,7 +4,7 @@
 #   sh .setup.sh [FOLDER [MODE]]
 #
 # MODE is `ask` to confirm the renewal, `script` to print the remaining steps, or `move` to stop after the move.
-# The portal puts these variables in front of this: name, cluster, example, debian, macos, releases.
+# The portal puts these variables in front of this: name, cluster, again, example, debian, macos, releases.
 set -eu
 umask 077
 unset CDPATH
@@ -74,7 +74,9 @@ wants_renewal() {
 }
 
 set_up_renewal() {
-  if wants_renewal; then
+  if [ -n "${again?}" ]; then
+    echo "your sign-in provider allows no renewal; for a new kit, $again"
+  elif wants_renewal; then
     sh renew.sh --daily </dev/null || warn "automatic renewal does not work yet, so the kit expires within days; README.md in its folder says how to enable it"
   else
     echo "to renew it automatically, without which it expires within days: sh $here/renew.sh --daily"
@@ -131,5 +133,5 @@ here=$(quote "$PWD")
 printf '%s\n' "your key and certificate are in $PWD"
 [ ! -e renew.sh ] || set_up_renewal
 [ "$mode" = script ] || test_kit
-echo "a service has to reload the certificate after each renewal: see README.md in that folder"
+[ -n "$again" ] || echo "a service has to reload the certificate after each renewal: see README.md in that folder"
 printf '%s\n' "to use $cluster as $name:" "  cd $here && . ./load.sh"

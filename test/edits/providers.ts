@@ -59,7 +59,7 @@ export async function signIn(cluster: Cluster, claims: object): Promise<string |
   }
   const [, id, code] = /data-id="([^"]+)".*?name="code" value="([^"]+)"/s.exec(page) ?? [];
   if (id !== undefined) return commonName(await enrol(cluster, `${portalUrl(cluster)}/join/${id}`, { code }));
-  assert.match(page, /your account can|none of your groups has access/);
+  assert.match(page, /Your account can|None of your groups has access|has ended your access/);
   return undefined;
 }
 

@@ -1,4 +1,5 @@
 import { WizardError } from '../util/errors/errors.ts';
+import { type Ending, explainEnding, type Way } from './endings.ts';
 
 /** A response header for clients, which must not depend on a message's wording. */
 export const refusalHeader = 'quorate-refusal';
@@ -8,21 +9,35 @@ export type Refusal = 'ended' | 'ca-replaced';
 
 const newInvitationHint = 'ask the administrator for a new invitation';
 
-/** A rejected request. Unauthenticated callers all get the same response; only the log has the reason. */
+/** A rejected request. Only the log has the reason. */
 export class EnrolmentError extends WizardError {
   constructor(
     reason: string,
-    what = 'this link or code is not valid, or was used',
-    hint = 'check the code for typing mistakes, or ask the administrator for a new invitation',
-    refusal?: Refusal,
+    what: string,
+    hint: string | undefined,
+    more: { readonly refusal?: Refusal; readonly ending?: Ending; readonly detail?: string | undefined } = {},
   ) {
-    super('not-invited', what, { reason, hint, refusal });
+    super('not-invited', what, { reason, hint, ...more });
   }
 }
 
-/** The error for the holder of an invitation that has ended, who may be told the reason. */
-export const invitationEndedError = (reason: string, what: string, hint = newInvitationHint): EnrolmentError =>
-  new EnrolmentError(reason, what, hint, 'ended');
+/** The error for a wrong link, code or ticket. It does not reveal which of them is wrong. */
+export const wrongProofError = (reason: string): EnrolmentError =>
+  new EnrolmentError(
+    reason,
+    'this link or code is not valid, or was used',
+    `check the code for typing mistakes, or ${newInvitationHint}`,
+    { ending: 'unknown' },
+  );
+
+/**
+ * The error for an enrolment that has ended. Its id is secret, so its holder may be told the state.
+ * @param detail - for the user, such as an administrator's reason
+ */
+export function endedError(way: Way, ending: Ending, reason: string, detail?: string): EnrolmentError {
+  const { what, hint } = explainEnding(way, ending);
+  return new EnrolmentError(reason, detail ? `${what} (${detail})` : what, hint, { refusal: 'ended', ending, detail });
+}
 
 /** The error for a rejected client certificate, whose holder may know the reason. */
 export const certificateRejectedError = (reason: string): WizardError =>
@@ -39,5 +54,5 @@ export const caReplacedError = (name: string): EnrolmentError =>
     `the certificate of ${name} is from another CA`,
     caReplacedText,
     `${newInvitationHint}, or sign in again if you use single sign-on`,
-    'ca-replaced',
+    { refusal: 'ca-replaced' },
   );

@@ -24,6 +24,8 @@ interface Holder {
   readonly isRoot: boolean;
   readonly rights: EffectivePermissions;
   readonly renews: boolean;
+  /** When the user has to sign in again, if their provider allows no renewal. */
+  readonly signInBy: string | undefined;
   readonly portalKeyType: DeviceKeyType;
 }
 
@@ -48,7 +50,7 @@ export const describeAccess = ({
  */
 export function renderKitFiles(
   { settings, contact, signingKeys }: PortalFiles,
-  { name, isRoot, rights, renews, portalKeyType }: Holder,
+  { name, isRoot, rights, renews, signInBy, portalKeyType }: Holder,
 ) {
   const example = isRoot ? undefined : readableExample(rights);
   const kit: Kit = {
@@ -61,10 +63,12 @@ export function renderKitFiles(
     environmentFile: `${name}.env`,
     keyIsElsewhere: false,
     renews,
+    ...(signInBy !== undefined && { signInAgain: `sign in again at ${contact.url}/ by ${signInBy}` }),
     permissions: describePermissions(rights),
     isRoot,
     ...(example === undefined ? {} : { example }),
   };
+  // A kit that can't be renewed has the scripts too, because they revoke the kit that it replaces.
   const renewal = { 'portal.pub': signingKeys[portalKeyType].publicKey, ...renewalScripts() };
   const texts = {
     ...(renews && renewal),
@@ -82,11 +86,12 @@ export function renderKitFiles(
 }
 
 function renderSetupFiles(kit: Kit): Readonly<Record<string, string>> {
-  const { user: name, cluster, example } = kit;
-  const forSh = { name, cluster, example: kitTestCommand(example), ...etcdctlSources };
+  const { user: name, cluster, example, signInAgain = '' } = kit;
+  const forSh = { name, cluster, again: signInAgain, example: kitTestCommand(example), ...etcdctlSources };
   const forPowerShell = {
     name,
     cluster,
+    again: signInAgain,
     example: kitTestCommand(example, 'powershell'),
     releases: etcdctlSources.releases,
   };

@@ -9,7 +9,7 @@ import type { IssuedCertificate, PortalRecords } from '../access/records/invitat
 import type { Journal } from '../access/records/journal.ts';
 import { mergeRevocations, noRevocations, predatesRemoval, type Revocations } from '../access/records/revocations.ts';
 import type { PortalSettings } from '../plan/plan.ts';
-import { certificateRejectedError } from './errors.ts';
+import { certificateRejectedError, endedError } from './errors.ts';
 
 interface RegisterOptions {
   /** Undefined if the portal has no writable folder. */
@@ -98,8 +98,10 @@ export class CertificateRegistry {
       throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked or is unknown`);
     if (journaled === undefined) await this.#keep({ ...issued, sealId: issued.sealId ?? this.#options.sealId() });
     if (this.#hasLapsed(issued)) throw certificateRejectedError(`the certificate ${serial} of ${name} has expired`);
-    if (!this.isValid(issued)) throw certificateRejectedError(`the certificate ${serial} of ${name} was revoked`);
-    return issued;
+    if (this.isValid(issued)) return issued;
+    const ending = predatesRemoval(issued, this.#revocations) ? 'removed' : 'revoked';
+    const way = issued.account === undefined ? 'invitation' : 'sign-in';
+    throw endedError(way, ending, `the certificate ${serial} of ${name} was revoked`);
   }
 
   /**

@@ -188,11 +188,11 @@ requires('chromium', 'etcdctl').test('the page reports a wrong code, and rejects
   await early.getByRole('alert').getByText('60 minutes behind').waitFor();
   const first = await enter(window, invitation);
   await download(first, portal);
-  const second = await window.newPage();
+  const second = await (await browserWindow(t)).newPage();
   await second.goto(invitation.link);
   await second.fill('#code', invitation.code);
   await second.keyboard.press('Enter');
-  await second.getByRole('alert').getByText('This invitation was used already').waitFor();
+  await second.getByRole('heading', { name: 'This invitation was used already' }).waitFor();
   t.false(await second.isVisible('#offer'));
 });
 

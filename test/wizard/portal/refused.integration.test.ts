@@ -45,8 +45,11 @@ test('an invitation certifies only one key, with the granted access, before it e
   await invite('guessed');
   for (let tries = 1; tries <= 10; tries += 1)
     await t.throwsAsync(portal.enrolment.enter('guessed', 'WRNG-CODE'), refused);
-  const late = await t.throwsAsync(portal.enrolment.enter('guessed', code), refused);
-  t.like(late, { details: { reason: '10 wrong codes' } });
+  // The response does not confirm a guess.
+  for (const guess of [code, 'WRNG-CODE']) {
+    const late = await t.throwsAsync(portal.enrolment.enter('guessed', guess), { message: /was cancelled/ });
+    t.like(late, { code: 'not-invited', details: { reason: '10 wrong codes' } });
+  }
   await t.throwsAsync(portal.enrolment.enter('unknown', code), refused);
 
   await invite('weak');

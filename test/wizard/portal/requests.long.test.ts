@@ -88,7 +88,7 @@ requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine 
     await page.reload();
     await page.getByRole('heading', { name: 'You have access' }).waitFor();
     await checkLayout(t, page);
-    t.is(await page.evaluate('localStorage.length'), 0);
+    t.notRegex(await page.evaluate('JSON.stringify([localStorage, sessionStorage])'), /PRIVATE KEY/);
     await runOk(t, cluster, 'kv', 'put', '/app/first', 'value');
     const lines = (await page.textContent('[data-lines=sh]')) ?? '';
     const ann = { name: 'ann', folder: pageKitFolder(here, lines) };
@@ -127,7 +127,7 @@ requires('chromium', 'nginx', 'unzip', 'etcdctl', 'openssl', 'curl', ...(engine 
 
     await sendRequest(await window.newPage(), url, 'bob', 'curiosity');
     await runOk(t, cluster, 'user', 'reject', 'bob', '--reason', 'ask <your> lead');
-    await window.pages().at(-1)?.getByRole('alert').getByText('rejected your request (ask <your> lead)').waitFor();
+    await window.pages().at(-1)?.locator('#ended').getByText('ask <your> lead').waitFor();
   },
 );
 

@@ -1,16 +1,19 @@
 // The script of the pages for an invitation, a sign-in and an access request.
 
+import { asSentence, explainEnding, type Way } from '../endings.ts';
 import { createKeys, deviceKind, deviceName, type KeyPair, type Kit, presentKit } from './kit.ts';
 import {
   newSecret,
   PortalRejectionError,
   post,
+  type Rejection,
   requireElement,
   Saved,
   setElementText,
   setListItems,
   showError,
 } from './page.ts';
+import { decryptKey, type EncryptedKey, encryptKey } from './saved-key.ts';
 
 interface Offer {
   readonly ticket: string;
@@ -25,11 +28,11 @@ interface Offer {
   readonly at: string;
 }
 
-/** An enrolment that is still waiting for its kit. */
+/** An enrolment whose key was sent. The private key is encrypted once its kit has arrived. */
 interface Progress {
   readonly id: string;
   readonly ticket: string;
-  readonly keys: KeyPair;
+  readonly keys: KeyPair | { readonly publicKey: string; readonly encrypted: EncryptedKey };
   /** For an access request, the name and role that the portal has recorded. */
   readonly requested?: { readonly name: string; readonly role: string };
 }
@@ -39,34 +42,28 @@ interface UnconfirmedRequest extends Pick<Progress, 'ticket' | 'keys'> {
   readonly fields: Readonly<Record<string, string>>;
 }
 
-interface Finished {
-  /** Optional, because a tab's stored kit outlasts an upgrade of the portal. */
-  readonly id?: string;
-  readonly kit: Kit;
-  readonly keys: KeyPair;
-}
-
 const pollMs = 2_000;
 const maxClockDifferenceMs = 5 * 60_000;
 
 const { base = '' } = requireElement('main').dataset;
 const form = requireElement<HTMLFormElement>('form');
+const way = form.dataset.way as Way;
 // After SSO the URL has no invitation id, so it comes from the form.
-const invitationId = form.dataset.id || (location.pathname.split('/').at(-1) ?? '');
+const invitationId = form.dataset.id ?? location.pathname.split('/').at(-1) ?? '';
 
 /** A key is saved before it is sent, and all tabs use the saved one. The portal then never knows a key that is lost. */
 const unfinished = new Saved<Progress | UnconfirmedRequest>('localStorage');
-/** Once the kit has arrived, the key is kept only as long as this tab is open. */
-const finished = new Saved<Finished>('sessionStorage');
-const lastRejection = new Saved<string>('sessionStorage', ' rejection');
+const lastRejection = new Saved<Rejection>('sessionStorage', ' ending');
+
+const used: Rejection = { ...explainEnding(way, 'used'), ending: 'used' };
 
 /** Deletes the saved key, unless another tab has saved a different one since. */
-function forget({ publicKey }: KeyPair): void {
+function forget({ publicKey }: Progress['keys']): void {
   if (unfinished.read()?.keys.publicKey === publicKey) unfinished.write(null);
 }
 
 /** All sign-ins have the same URL, so what is saved for it may belong to an earlier one. */
-const isOfThisPage = ({ id }: { readonly id?: string }): boolean => !form.dataset.id || id === form.dataset.id;
+const isOfThisPage = ({ id }: Progress): boolean => way !== 'sign-in' || id === invitationId;
 
 function savedProgress(): Progress | undefined {
   const saved = unfinished.read();
@@ -78,10 +75,33 @@ function show(id: string): void {
   for (const part of document.querySelectorAll<HTMLElement>('main > form, section, #invited'))
     part.hidden = part.id !== id;
   // Once the key exists, it is too late to change devices.
-  if (id === 'waiting' || id === 'done') requireElement('#phone').hidden = true;
+  if (['waiting', 'done', 'ended'].includes(id)) requireElement('#phone').hidden = true;
   document.querySelector<HTMLElement>(`#${id} h2`)?.focus();
   placeErrorsIn(requireElement(`#${id}`));
 }
+
+/** Shows why there is no kit. The sentences are those of this page's way, also if the portal no longer knows it. */
+function showEnding(rejection: Rejection): void {
+  const { ending, detail } = rejection;
+  const { what, hint } = ending === undefined ? rejection : explainEnding(way, ending);
+  requireElement('#ended').dataset.state = ending ?? 'failed';
+  setElementText('#ended h2', asSentence(what));
+  setElementText('#ended [data-hint]', asSentence(hint));
+  setElementText('#ended blockquote', ending === 'rejected' ? (detail ?? '') : asSentence(detail));
+  requireElement('#ended blockquote').hidden = !detail;
+  setElementText('#problem', '');
+  show('ended');
+  if (way !== 'request') return;
+  // A request's way on is its form.
+  form.hidden = false;
+  form.before(requireElement('#ended'));
+}
+
+/** Whether an error ends the enrolment, rather than asking for a corrected input or another try. */
+const isEnding = (error: unknown): error is PortalRejectionError =>
+  error instanceof PortalRejectionError &&
+  error.rejection.ending !== undefined &&
+  !(way === 'invitation' && error.rejection.ending === 'unknown');
 
 /** Shows first the way of joining that works on this device. The invitation's command needs a Unix shell. */
 function adaptToDevice(): void {
@@ -103,7 +123,15 @@ async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Pr
   setElementText('#problem', '');
   placeErrorsIn(button.closest('form, section') ?? form);
   button.disabled = true;
-  await work().catch(showError);
+  await work().catch((error: unknown) => {
+    if (isEnding(error)) return showEnding(error.rejection);
+    showError(error);
+    // The disabled button has lost the focus.
+    button.disabled = false;
+    const code = button.form?.querySelector<HTMLInputElement>('#code:not([type=hidden])');
+    (code ?? button).focus();
+    code?.select();
+  });
   button.disabled = false;
 }
 
@@ -126,20 +154,33 @@ async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
 }
 
 async function complete(progress: Progress): Promise<void> {
-  const { id, keys, requested } = progress;
+  const { id, ticket, keys, requested } = progress;
   unfinished.write(progress);
   lastRejection.write(null);
   if (requested !== undefined)
     setElementText('[data-requested]', `You have requested the role ${requested.role} as ${requested.name}.`);
-  const kit = await awaitKit(progress).catch((error: PortalRejectionError) => {
+  let kit: Kit;
+  let privateKey: string;
+  try {
+    kit = await awaitKit(progress);
+    privateKey = 'encrypted' in keys ? await decryptKey(keys.encrypted, kit.storageSecret) : keys.privateKey;
+  } catch (error) {
+    // The key can't be decrypted if the portal's own key has changed.
+    const rejection = error instanceof PortalRejectionError ? error.rejection : used;
     forget(keys);
-    lastRejection.write(error.message);
-    show(form.id);
-    throw error;
-  });
-  finished.write({ id, kit, keys });
-  forget(keys);
-  presentKit(kit, keys).click();
+    lastRejection.write(rejection);
+    return showEnding(rejection);
+  }
+  const { publicKey } = keys;
+  const encrypted = await encryptKey(privateKey, kit.storageSecret);
+  unfinished.write({ id, ticket, keys: { publicKey, encrypted } });
+  const link = presentKit(kit, { publicKey, privateKey });
+  if (!('encrypted' in keys)) link.click();
+  requireElement('#forget').onclick = () => {
+    forget(keys);
+    if (way === 'request') return location.reload();
+    Object.assign(requireElement('#forget'), { disabled: true, textContent: 'Removed from this browser' });
+  };
   show('done');
 }
 
@@ -162,7 +203,7 @@ async function enterCode(): Promise<void> {
   // Another tab has sent a key since this page was loaded.
   const begun = savedProgress();
   if (begun !== undefined) return complete({ ...begun, ticket: offer.ticket });
-  if (offer.used) throw new Error('This invitation was used already. Ask the administrator for a new one.');
+  if (offer.used) return showEnding(used);
   setElementText('[data-name]', offer.name);
   setElementText('[data-by]', offer.by === undefined ? '' : `${offer.by} has invited you. You may:`);
   setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
@@ -180,7 +221,10 @@ async function enterCode(): Promise<void> {
     event.preventDefault();
     void attempt(requireElement('#more button'), async () => {
       await post(`${base}/request/role`, { ...fieldValues(['role', 'reason', 'until']), id, ticket: offer.ticket });
-      show('sent');
+      // The offer stays, because the user may not have a kit yet.
+      requireElement('#another').hidden = true;
+      requireElement('#sent').hidden = false;
+      requireElement('#sent h2').focus();
     });
   });
   show('offer');
@@ -207,28 +251,21 @@ async function sendRequest(): Promise<void> {
 
 /** Continues where the page was before a reload, or where another tab is. */
 function resume(): void {
-  const [progress, unconfirmed, done] = [savedProgress(), unfinished.read(), finished.read()];
+  const [progress, unconfirmed, rejection] = [savedProgress(), unfinished.read(), lastRejection.read()];
   const button = requireElement<HTMLButtonElement>('form button');
   if (progress !== undefined) void attempt(button, () => complete(progress));
   else if (unconfirmed !== null && 'fields' in unconfirmed) {
     for (const [name, value] of Object.entries(unconfirmed.fields))
       requireElement<HTMLInputElement>(`#${name}`).value = value;
     void attempt(button, sendRequest);
-  } else if (done !== null && isOfThisPage(done)) {
-    presentKit(done.kit, done.keys);
-    show('done');
-  }
-  // After a sign-in the page has the code already.
-  else if (form.dataset.id) form.requestSubmit();
-  else {
-    placeErrorsIn(form);
-    setElementText('#problem', lastRejection.read() ?? '');
-  }
+  } else if (way === 'sign-in') form.requestSubmit();
+  else if (way === 'request' && rejection !== null) showEnding(rejection);
+  else placeErrorsIn(form);
 }
 
 form.addEventListener('submit', (event) => {
   event.preventDefault();
-  void attempt(requireElement('form button'), form.id === 'request' ? sendRequest : enterCode);
+  void attempt(requireElement('form button'), way === 'request' ? sendRequest : enterCode);
 });
 
 for (const button of document.querySelectorAll<HTMLButtonElement>('[data-copy]'))

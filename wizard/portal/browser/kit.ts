@@ -16,6 +16,8 @@ export interface Kit {
   readonly files: Readonly<Record<string, string>>;
   readonly setupFiles: Readonly<Record<string, string>>;
   readonly access: readonly string[];
+  readonly signInBy?: string;
+  readonly storageSecret: string;
 }
 
 function pem(label: string, der: ArrayBuffer): string {
@@ -51,7 +53,7 @@ export function deviceKind(): 'phone' | 'windows' | 'unix' {
 
 /** Offers the kit as a file, and shows the commands that install it. */
 export function presentKit(
-  { name, files, setupFiles, access }: Kit,
+  { name, files, setupFiles, access, signInBy }: Kit,
   { privateKey, publicKey }: KeyPair,
 ): HTMLAnchorElement {
   const { cluster = '', suffix = '' } = requireElement('#done').dataset;
@@ -87,6 +89,9 @@ export function presentKit(
   for (const [shell, lines] of Object.entries(installLines(download))) setElementText(`[data-lines=${shell}]`, lines);
   for (const [shell, line] of Object.entries(loadLines(download))) setElementText(`[data-load=${shell}]`, line);
   setListItems('[data-granted]', access);
+  for (const part of document.querySelectorAll<HTMLElement>('[data-renewed]')) part.hidden = signInBy !== undefined;
+  requireElement('[data-not-renewed]').hidden = signInBy === undefined;
+  setElementText('[data-sign-in-by]', signInBy ?? '');
   requireElement<HTMLDetailsElement>(deviceKind() === 'windows' ? '#powershell' : '#sh').open = true;
   return link;
 }

@@ -1,5 +1,7 @@
 // What the scripts of the portal's pages share.
 
+import { asSentences, type Ending, type Explanation } from '../endings.ts';
+
 export function requireElement<E extends HTMLElement>(selector: string): E {
   const element = document.querySelector<E>(selector);
   if (element === null) throw new Error(`the page has no ${selector}`);
@@ -10,8 +12,20 @@ export const setElementText = (selector: string, text: string): void => {
   requireElement(selector).textContent = text;
 };
 
+export interface Rejection extends Explanation {
+  readonly ending?: Ending;
+  readonly detail?: string;
+}
+
 /** A permanent rejection by the portal: retrying would not help. */
-export class PortalRejectionError extends Error {}
+export class PortalRejectionError extends Error {
+  readonly rejection: Rejection;
+
+  constructor(rejection: Rejection) {
+    super(asSentences(rejection));
+    this.rejection = rejection;
+  }
+}
 
 const timeoutMs = 60_000;
 
@@ -58,11 +72,13 @@ export async function post<Result>(path: string, body: object): Promise<Result> 
   });
   // A response that breaks off is no success, whatever its status.
   if (response.ok) return response.json();
-  const value = (await response.json().catch(() => ({}))) as { readonly error?: string };
-  const message = value.error ?? `the portal answered with ${response.status}`;
-  throw response.status >= 500 || response.status === 429 || value.error === undefined
-    ? new Error(message)
-    : new PortalRejectionError(message);
+  const value = (await response.json().catch(() => ({}))) as Partial<Rejection>;
+  const { what } = value;
+  if (what === undefined) throw new Error(`The portal responded with the status ${response.status}. Try again later.`);
+  const rejection = { ...value, what };
+  throw response.status >= 500 || response.status === 429
+    ? new Error(asSentences(rejection))
+    : new PortalRejectionError(rejection);
 }
 
 export function showError(error: unknown): void {

@@ -154,7 +154,7 @@ async function filesAfter(
 function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: RawResponse): string {
   const { status, body } = received;
   if (status === 200) return body;
-  const said = parseResponse(target, received).error ?? '';
+  const { error: said = '', what: cause } = parseResponse<{ readonly what?: string }>(target, received);
   const out = `--out ${quoteShellIfNeeded(folder)}`;
   if (status === 401)
     throw new WizardError('signed-out', said, { hint: `quorate join '${portalLink(target, '/')}' ${out}` });
@@ -162,7 +162,8 @@ function bodyOf({ name, folder }: KitFolder, target: PortalAddress, received: Ra
   const why =
     received.refusal === 'ca-replaced'
       ? caReplacedText
-      : 'it has expired, was revoked, or its user is not in the store';
+      : ((received.refusal === 'ended' ? cause : undefined) ??
+        'it has expired, was revoked, or its user is not in the store');
   const what = `the portal does not renew this certificate: ${why}`;
   const hint = `ask the administrator for a new invitation (quorate invite ${quoteShellIfNeeded(name)}), and join with ${out}`;
   throw new WizardError('not-invited', what, { hint });

@@ -1,15 +1,16 @@
-import { createPublicKey, type KeyObject } from 'node:crypto';
+import { createHmac, createPublicKey, type KeyObject } from 'node:crypto';
 import { keyMatchesCertificate, PkiError, parseCertificate, shortFingerprint } from '#pki';
 import { invitationSuffix } from '../../access/records/decisions.ts';
 import { deviceIdOf } from '../../access/records/devices.ts';
 import type { Invitation, IssuedCertificate } from '../../access/records/invitations.ts';
 import { storeCallOptions } from '../../access/records/sealed.ts';
+import { formatEndDate } from '../../plan/until.ts';
+import { formatTimestamp } from '../../util/format.ts';
 import { newTicket } from '../codes.ts';
 import type { PortalContext } from '../context.ts';
 import { portalKeyTypeFor } from '../device-keys.ts';
-import { EnrolmentError, invitationEndedError } from '../errors.ts';
+import { EnrolmentError, endedError, wrongProofError } from '../errors.ts';
 import {
-  describeLostAccess,
   issueUserCertificate,
   readUserPermissions,
   refuseRevokedKey,
@@ -18,7 +19,7 @@ import {
 } from '../issuing.ts';
 import { describeAccess, renderKitFiles } from '../kit.ts';
 import { describeLastRequest } from '../request-state.ts';
-import { InvitationMethod, type InvitationProof, requireInvitation, userRemovedError } from './invitation.ts';
+import { InvitationMethod, type InvitationProof, requireInvitation, wayOf } from './invitation.ts';
 import type { Admission } from './method.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { withOnlyTicket, withTicket } from './tickets.ts';
@@ -57,6 +58,10 @@ export interface JoinedKit {
   readonly powerShellExample: string;
   /** The permissions and their end dates. */
   readonly access: readonly string[];
+  /** If the kit can't be renewed: when its user has to sign in again. */
+  readonly signInBy?: string | undefined;
+  /** The AES key, in base64, with which a browser encrypts the private key that it keeps for another download. */
+  readonly storageSecret: string;
 }
 
 /** The kit, or the fingerprint of the key that waits for an administrator. */
@@ -93,7 +98,7 @@ const alreadyUsed = ({ method }: Invitation): EnrolmentError =>
         'this token was used already',
         'each token gets one certificate; reuse that kit, or request another token',
       )
-    : invitationEndedError('another key was used before', 'this invitation was used already');
+    : endedError(wayOf({ method }), 'used', 'another key was used before');
 
 /** Whether the invitation is tied to its present key, so that no other key can replace it. */
 const isBoundToKey = ({ state, request }: Invitation): boolean => state === 'joined' || request !== undefined;
@@ -120,14 +125,13 @@ interface Transition {
  * Checks that the user still has access, which may have ended since the invitation was created.
  * @throws {@link WizardError} `not-invited`
  */
-async function requireAccess(context: PortalContext, name: string): Promise<UserPermissions> {
-  const permissions = await readUserPermissions(context, name, userRemovedError);
-  if (permissions.endedAt === undefined) return permissions;
-  throw invitationEndedError(
-    `${name} has no role`,
-    describeLostAccess(permissions),
-    'ask the administrator for a role',
-  );
+async function requireAccess(context: PortalContext, admission: Admission): Promise<UserPermissions> {
+  const { name } = admission;
+  const way = wayOf(admission);
+  const permissions = await readUserPermissions(context, name, (reason) => endedError(way, 'removed', reason));
+  const { endedAt } = permissions;
+  if (endedAt === undefined) return permissions;
+  throw endedError(way, 'roleless', `${name} has no role`, `your access lasted until ${formatEndDate(endedAt)}`);
 }
 
 /** Issues the first certificate of a device, for an admission of any method. */
@@ -149,12 +153,13 @@ export class Enrolment {
     const context = this.#context;
     const ticket = newTicket();
     const { store, records } = await context.connection();
-    const { name, by, method, approve, state, renewable = true } = await this.#invitations.authorize({ id, code });
+    const admission = await this.#invitations.authorize({ id, code });
+    const { name, by, method, approve, state, renewable = true } = admission;
     const permissions = await this.turns.take(async () => {
       await records.change(id, async (known) => ({
         next: { ...withTicket(requireInvitation(known), ticket), tries: 0 },
       }));
-      return requireAccess(context, name);
+      return requireAccess(context, admission);
     });
     const { cluster, days } = context.files.settings;
     const { enabled } = await store.client.auth.status(storeCallOptions);
@@ -182,7 +187,7 @@ export class Enrolment {
    */
   async signedInUser(id: string, ticket: string): Promise<string> {
     const { name, method } = await this.#invitations.authorize({ id, ticket });
-    if (method !== 'sign-in') throw new EnrolmentError(`${name} has not signed in`);
+    if (method !== 'sign-in') throw wrongProofError(`${name} has not signed in`);
     return name;
   }
 
@@ -204,13 +209,18 @@ export class Enrolment {
     const key = readPublicKey(device.key);
     context.files.authority.checkKey(key);
     // Refuse a revoked key now, so that it never waits for approval.
-    await refuseRevokedKey(context, admission.name, key);
-    const { name, certificate, minutes, deviceName, by } = await this.turns.take(() =>
+    await refuseRevokedKey(context, admission.name, key).catch((error: unknown) => {
+      const isOwnKit =
+        admission.state === 'joined' && admission.key === publicKeyPem(key) && admission.method !== 'token';
+      if (!isOwnKit || !(error instanceof EnrolmentError)) throw error;
+      throw endedError(wayOf(admission), 'revoked', String(error.details.reason));
+    });
+    const { name, certificate, minutes, deviceName, by, renewable } = await this.turns.take(() =>
       this.#advance(admission, { key, deviceName: deviceNameOf(device), ticket }),
     );
     if (certificate === undefined) return { waiting: shortFingerprint(key) };
     // Also records the certificate in the journal.
-    await context.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
+    const { ends } = await context.register.validRecord(name, parseCertificate(certificate, 'an invitation').serial);
     if (minutes === undefined) {
       const id = deviceIdOf(key);
       const event = {
@@ -224,14 +234,19 @@ export class Enrolment {
       await context.history.record([event], new Date(Math.max(context.now().getTime(), Date.parse(admission.at))));
     }
     const { files } = context;
-    const access = await requireAccess(context, name);
-    const holder = { name, ...access, renews: minutes === undefined, portalKeyType: portalKeyTypeFor(key) };
+    const access = await requireAccess(context, admission);
+    const signInBy = renewable === false ? `${formatTimestamp(ends)} UTC` : undefined;
+    const holder = { name, ...access, renews: minutes === undefined, signInBy, portalKeyType: portalKeyTypeFor(key) };
     const { texts, ...setup } = renderKitFiles(files, holder);
     return {
       name,
       files: { [`${name}.crt`]: certificate, 'ca.crt': files.trust, ...texts },
       ...setup,
       access: describeAccess(access),
+      signInBy,
+      storageSecret: createHmac('sha256', files.seal)
+        .update(`browser ${admission.id} ${deviceIdOf(key)}`)
+        .digest('base64'),
     };
   }
 
@@ -274,7 +289,7 @@ export class Enrolment {
       return { next: { ...next, state: 'waiting' }, event: wasWaiting ? undefined : 'waiting for approval' };
     }
 
-    await requireAccess(this.#context, admission.name);
+    await requireAccess(this.#context, admission);
     await requireAuth(this.#context, admission.name);
     const issued = await this.#issue(admission.id, next, key);
     const certificate = issued.certificate + this.#context.files.authority.chainPem;

@@ -175,8 +175,8 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
       if (obstacle !== undefined)
         throw new EnrolmentError(
           obstacle,
-          obstacle,
-          'nothing was requested; an administrator can change roles and end dates with quorate user grant',
+          `nothing was requested, because ${obstacle}`,
+          'an administrator can change roles and end dates with quorate user grant',
         );
       const open = await this.#openRequests();
       const isRepeated = ({ request: sent, ...each }: Admission): boolean =>

@@ -2,7 +2,7 @@
 
 import type { Invitation } from '../../access/records/invitations.ts';
 import { hashTicket, ticketMatches } from '../codes.ts';
-import { EnrolmentError, invitationEndedError } from '../errors.ts';
+import { endedError, wrongProofError } from '../errors.ts';
 
 const maxTickets = 20;
 
@@ -31,10 +31,6 @@ export function withOnlyTicket(invitation: Invitation, ticket: string | undefine
 export function checkTicket(invitation: Invitation, ticket: string): void {
   const isTicket = (known: string): boolean => ticketMatches(ticket, known);
   if (validTickets(invitation).some(isTicket)) return;
-  if (!invitation.replacedTickets?.some(isTicket)) throw new EnrolmentError('a wrong ticket');
-  throw invitationEndedError(
-    `the waiting key of ${invitation.name} was replaced`,
-    'another browser or terminal has sent a key for this invitation',
-    "continue there; if that wasn't you, tell the administrator",
-  );
+  if (!invitation.replacedTickets?.some(isTicket)) throw wrongProofError('a wrong ticket');
+  throw endedError('invitation', 'superseded', `the waiting key of ${invitation.name} was replaced`);
 }

@@ -12,8 +12,9 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { withoutCaller } from '../../util/errors/hints.ts';
 import { firstError } from '../../util/errors/suppressed.ts';
 import { readAtMost } from '../../util/input.ts';
+import type { Ending, Explanation } from '../endings.ts';
 import { refusalHeader } from '../errors.ts';
-import { contentSecurityPolicy, errorPage } from './pages.ts';
+import { contentSecurityPolicy, errorPage, userErrorPage } from './pages.ts';
 import type { Portal } from './portal.ts';
 import { RateLimit, TooManyRequestsError } from './rate-limit.ts';
 import {
@@ -64,13 +65,11 @@ const statusOf = (error: unknown): number => {
   return code === 'not-invited' ? 403 : code === 'busy' || code === 'not-running' ? 503 : 400;
 };
 
-function wordsOf(error: unknown, status: number): string {
-  if (error instanceof WizardError || error instanceof PkiError)
-    return `${error.message}${error.hint === undefined ? '' : `: ${error.hint}`}`;
-  if (status === 503) return 'the cluster is not available now: try again in a moment';
-  return status === 400
-    ? 'the request is not valid'
-    : 'the portal has failed: ask its administrator to look at its log';
+function explain(error: unknown, status: number): Explanation {
+  if (error instanceof WizardError || error instanceof PkiError) return { what: error.message, hint: error.hint };
+  if (status === 503) return { what: 'the cluster is not available now', hint: 'try again in a moment' };
+  if (status === 400) return { what: 'the request is not valid' };
+  return { what: 'the portal has failed', hint: 'ask its administrator to look at its log' };
 }
 
 /**
@@ -151,7 +150,8 @@ export class RequestHandler {
     const inner = `${pathname}/`.startsWith(`${base}/`) ? pathname.slice(base.length) || '/' : pathname;
     const match = matchRoute(message.method, inner) ?? matchRoute(message.method, pathname);
     if (match === undefined) {
-      const page = inner.replace(/\/$/, '');
+      // A link that was copied from a sentence may end in punctuation.
+      const page = inner.replace(/[/.,;:!)]{1,3}$/, '') || '/';
       return message.method === 'GET' && matchRoute('GET', page) ? redirect(base + page + search) : notFound;
     }
     const from = clientAddress(portal, message);
@@ -188,12 +188,20 @@ export class RequestHandler {
     if (!this.#failures.isReached(from, now()))
       log([401, 403, 429].includes(status) ? 'refused' : 'failed', { reason, from, path });
     if (status < 500) this.#failures.count(from, now());
-    const words = wordsOf(error, status);
+    const explanation = explain(error, status);
+    const words = [explanation.what, explanation.hint ?? []].flat().join(': ');
+    const { refusal, ending, detail } = error instanceof WizardError ? error.details : {};
     const isForBrowser =
       message.method === 'POST' ? message.headers.accept?.includes('text/html') : path !== '/healthz';
-    if (isForBrowser) return { ...htmlResponse(errorPage(files, words, name === 'POST /people' ? path : '/')), status };
-    const response = isJson(message) ? jsonResponse({ error: words }, status) : textResponse(`${words}\n`, status);
-    const refusal = error instanceof WizardError ? error.details.refusal : undefined;
+    if (isForBrowser) {
+      const page = path.startsWith('/people')
+        ? errorPage(files, words, name === 'POST /people' ? path : '/')
+        : userErrorPage(files, path, explanation, ending as Ending | undefined);
+      return { ...htmlResponse(page), status };
+    }
+    const response = isJson(message)
+      ? jsonResponse({ error: words, ...explanation, ending, detail }, status)
+      : textResponse(`${words}\n`, status);
     return typeof refusal === 'string' ? { ...response, headers: { [refusalHeader]: refusal } } : response;
   }
 }

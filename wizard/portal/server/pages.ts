@@ -8,8 +8,9 @@ import { kitFolderSuffix } from '../../operations/portal/kit-name.ts';
 import { joinCommandLine } from '../../operations/portal/script.ts';
 import type { PortalContext } from '../context.ts';
 import { deviceCurves, deviceKeyTypeOf } from '../device-keys.ts';
+import { asSentence, asSentences, type Ending, type Explanation, type Way } from '../endings.ts';
 import { maxReasonLength, requestsDisabledError } from '../enrolment/request.ts';
-import type { AdmissionCode } from '../enrolment/sign-in/flows.ts';
+import { type AdmissionCode, terminalSignInPath } from '../enrolment/sign-in/flows.ts';
 import type { PortalFiles } from '../files.ts';
 import { describePermissions } from '../kit.ts';
 import { html, type Markup, renderPage } from '../pages/page.ts';
@@ -58,8 +59,10 @@ const installSection = ({
 }: PortalFiles): Markup => html`<section id="done" class="card" data-cluster="${settings.cluster}" data-suffix="${kitFolderSuffix(contact.url)}" hidden>
 <h2 tabindex="-1">You have access</h2>
 <ul data-granted></ul>
-<p>Your kit <a data-file></a> was downloaded. Anyone who has it can sign in as you.</p>
-<p>Paste these lines into a terminal. They move the kit to your home folder, set up automatic renewal, and test it with <code>etcdctl</code>.</p>
+<p>Download your kit, unless your browser has saved it already: <a data-file></a></p>
+<p>Anyone who has it can sign in as you.</p>
+<p data-renewed>Paste these lines into a terminal. They move the kit to your home folder, set up automatic renewal, and test it with <code>etcdctl</code>.</p>
+<p data-not-renewed hidden>Your sign-in provider allows no renewal, so <strong>sign in again by <span data-sign-in-by></span></strong>. Paste these lines into a terminal. They move the kit to your home folder, and test it with <code>etcdctl</code>.</p>
 <p class="quiet">If the download is in another folder, change the first line. If your browser has unpacked it already, skip the second.</p>
 <details id="sh"><summary>Linux and macOS</summary>
 <p class="quiet">They need unzip, curl and openssl.</p>
@@ -76,20 +79,40 @@ const installSection = ({
 <ul><li>Debian and Ubuntu: <code>${etcdctlSources.debian}</code></li>
 <li>macOS: <code>${etcdctlSources.macos}</code></li>
 <li>Other systems: <a href="${etcdctlSources.releases}" target="_blank" rel="noreferrer">etcd's releases</a></li></ul></details>
-<details><summary>If a service uses the kit</summary>
+<details data-renewed><summary>If a service uses the kit</summary>
 <p>Most client libraries read the certificate only at startup, and can't reconnect once it has expired. Have each renewal restart or reload the service. In the kit's folder:</p>
 <pre>${reloadExample}</pre></details>
+<p class="actions"><button type="button" id="forget" class="plain">Remove my key from this browser</button></p>
+<p class="quiet">Do that once the kit is installed. Until then, this browser can download the kit again for a limited time.</p>
+</section>`;
+
+/** The script shows the form of a request again, so that needs no link. */
+function wayOn(files: PortalFiles, way: Way): Markup | '' {
+  const base = basePathOf(files.contact);
+  if (way === 'sign-in') return html`<p class="actions"><a class="button" href="${base}/sign-in">Sign in again</a></p>`;
+  return way === 'request' ? '' : html`<p class="actions"><a href="${base}/">Go to the start page</a></p>`;
+}
+
+/** Says why there is no kit. Without an explanation it is hidden, and the script fills it. */
+const endedSection = (files: PortalFiles, way: Way, shown?: Explanation & { readonly state: string }): Markup =>
+  html`<section id="ended" class="card notice" ${shown === undefined ? html`hidden` : html`data-state="${shown.state}"`}>
+<h2 tabindex="-1">${asSentence(shown?.what)}</h2>
+<blockquote hidden></blockquote>
+<p data-hint>${asSentence(shown?.hint)}</p>
+${contactLine(files)}
+${wayOn(files, way)}
 </section>`;
 
 /** The page sections shown after a code or an access request is submitted. */
-const laterSteps = (files: PortalFiles): Markup => html`<section id="waiting" class="card" hidden>
+const laterSteps = (files: PortalFiles, way: Way): Markup => html`<section id="waiting" class="card" hidden>
 <h2 tabindex="-1">Waiting for an administrator</h2>
 <p data-requested></p>
 <p>They will ask you for the fingerprint of your key:</p>
 <p><strong><code data-fingerprint></code></strong></p>
 ${contactLine(files)}
-<p class="quiet">This page continues automatically. You can close it, and open it again in this browser.</p>
+<p class="quiet">This page continues automatically. You can close it, and open it again in this browser.${way === 'request' ? ' To correct or withdraw your request, ask an administrator to reject it.' : ''}</p>
 </section>
+${endedSection(files, way)}
 ${installSection(files)}
 <p id="problem" role="alert"></p>
 <noscript><p>This page needs JavaScript to create your key.</p></noscript>`;
@@ -120,7 +143,7 @@ const downloadIntroduction = html`<h2>Or download the kit</h2>
 function roleRequestForm(files: PortalFiles): Markup | '' {
   const { requests } = files.settings;
   if (requests === undefined) return '';
-  return html`<details><summary>Request another role</summary>
+  return html`<details id="another"><summary>Request another role</summary>
 <form id="more" method="post">
 <label for="role">Role</label>
 <select id="role" name="role">${requests.roles.map((role) => html`<option>${role}</option>`)}</select>
@@ -134,28 +157,11 @@ function roleRequestForm(files: PortalFiles): Markup | '' {
 
 const roleRequestSent = (files: PortalFiles): Markup => html`<section id="sent" class="card" hidden>
 <h2 tabindex="-1">Your request was sent</h2>
-<p>Once an administrator has approved it, the kit that you already have gets the role. To see the decision, sign in again or renew your kit.</p>
+<p>Once an administrator has approved it, your kit gets the role. To see the decision, sign in again or renew your kit.</p>
 ${contactLine(files)}
 </section>`;
 
-/**
- * The page of an invitation's link. It does not reveal whether the invitation exists.
- * @param entry - Includes the code if the user has signed in.
- */
-export const joinPage = (files: PortalFiles, entry: Pick<AdmissionCode, 'id'> & Partial<AdmissionCode>): string =>
-  userPage(
-    files,
-    html`${entry.code === undefined ? invitationNotice(files) : ''}
-${phoneNotice}
-${entry.code === undefined ? commandSection(files, entry.id) : ''}
-<form id="enter" class="card" method="post" data-id="${entry.code === undefined ? '' : entry.id}">
-${entry.code === undefined ? downloadIntroduction : ''}
-<label for="code">The code that you were given with this link</label>
-<input id="code" name="code" value="${entry.code ?? ''}" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false">
-<p class="actions"><button>Continue</button></p>
-${files.contact.pin === undefined || entry.code !== undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}
-</form>
-<section id="offer" class="card" hidden>
+const offerSection = (more: Markup | '' = ''): Markup => html`<section id="offer" class="card" hidden>
 <h2 tabindex="-1">You get access as <span data-name></span></h2>
 <p data-by></p>
 <ul data-access></ul>
@@ -164,10 +170,41 @@ ${files.contact.pin === undefined || entry.code !== undefined ? '' : html`<p cla
 <p data-approve hidden>An administrator has to approve your key first.</p>
 <p data-once hidden>Your provider allows no renewal: sign in again when the certificate has expired.</p>
 <p class="actions"><button type="button" id="get">Create my key and download</button></p>
-${entry.code === undefined ? '' : roleRequestForm(files)}
-</section>
-${entry.code === undefined ? '' : roleRequestSent(files)}
-${laterSteps(files)}`,
+${more}
+</section>`;
+
+/** The page of an invitation's link. It does not reveal whether the invitation exists. */
+export const joinPage = (files: PortalFiles, { id }: Pick<AdmissionCode, 'id'>): string =>
+  userPage(
+    files,
+    html`${invitationNotice(files)}
+${phoneNotice}
+${commandSection(files, id)}
+<form id="enter" class="card" method="post" data-way="invitation">
+${downloadIntroduction}
+<label for="code">The code that you were given with this link</label>
+<input id="code" name="code" required maxlength="20" autocomplete="one-time-code" autocapitalize="characters" spellcheck="false">
+<p class="actions"><button>Continue</button></p>
+${files.contact.pin === undefined ? '' : html`<p class="quiet">To be sure that this is the right portal, compare the SHA-256 fingerprint of its certificate, which your browser shows beside the address, with the one in your invitation.</p>`}
+</form>
+${offerSection()}
+${laterSteps(files, 'invitation')}`,
+    'join',
+  );
+
+/** The page after a sign-in. The script submits its form, whose button is for another try. */
+export const signedInPage = (files: PortalFiles, { id, code }: AdmissionCode): string =>
+  userPage(
+    files,
+    html`${phoneNotice}
+<form id="enter" class="card" method="post" data-way="sign-in" data-id="${id}">
+<h2>You are signed in</h2>
+<input id="code" type="hidden" name="code" value="${code}">
+<p class="actions"><button>Continue</button></p>
+</form>
+${offerSection(roleRequestForm(files))}
+${roleRequestSent(files)}
+${laterSteps(files, 'sign-in')}`,
     'join',
   );
 
@@ -188,7 +225,7 @@ export async function requestPage(context: PortalContext): Promise<string> {
   return userPage(
     files,
     html`${phoneNotice}
-<form id="request" class="card" method="post">
+<form id="request" class="card" method="post" data-way="request">
 <h2>Request access</h2>
 <p class="quiet">If you are a user already, ${files.settings.signIn === undefined ? '' : html`<a href="${basePathOf(files.contact)}/sign-in">sign in</a> to request another role, or `}run <code>quorate user request KIT-FOLDER --role ROLE --reason TEXT</code></p>
 <label for="name">User name</label>
@@ -201,7 +238,7 @@ export async function requestPage(context: PortalContext): Promise<string> {
 <p class="quiet">Your key is created in this browser and never leaves your machine.</p>
 <p class="actions"><button>Send request</button></p>
 </form>
-${laterSteps(files)}`,
+${laterSteps(files, 'request')}`,
     'join',
   );
 }
@@ -241,6 +278,14 @@ export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
 
 export const messagePage = (files: PortalFiles, message: string): string =>
   userPage(files, html`<p role="status">${message}</p>`);
+
+/** The page for an error on a user's path. After a failed sign-in, it offers another one. */
+export function userErrorPage(files: PortalFiles, path: string, explanation: Explanation, ending?: Ending): string {
+  if (path === terminalSignInPath) return errorPage(files, asSentences(explanation), path);
+  if (!path.startsWith('/sign-in') || files.settings.signIn === undefined)
+    return errorPage(files, asSentences(explanation));
+  return userPage(files, endedSection(files, 'sign-in', { ...explanation, state: ending ?? 'failed' }));
+}
 
 /**
  * The page that explains an error.

@@ -145,8 +145,9 @@ export class Portal implements PortalContext {
   /** Creates the OIDC methods. They are imported here, so that a portal without them does not load their libraries. */
   async #openProviders(): Promise<void> {
     const { signIn, jobs } = this.#files.settings;
-    this.signIn?.flows.close();
-    this.signIn = signIn && new (await import('../enrolment/sign-in/sign-in.ts')).SignInMethod(this, signIn);
+    if (signIn === undefined) this.signIn?.flows.close();
+    this.signIn =
+      signIn && new (await import('../enrolment/sign-in/sign-in.ts')).SignInMethod(this, signIn, this.signIn);
     this.jobs = jobs && new (await import('../enrolment/token.ts')).TokenMethod(this);
   }
 

@@ -9,7 +9,7 @@ import {
   signInLifetimeMs,
   terminalSignInPath,
 } from '../enrolment/sign-in/flows.ts';
-import { joinPage, messagePage, terminalSignInPage } from './pages.ts';
+import { messagePage, signedInPage, terminalSignInPage } from './pages.ts';
 import {
   cookieHeader,
   htmlResponse,
@@ -61,7 +61,7 @@ async function finish(request: PortalRequest): Promise<PortalResponse> {
   const shown =
     entry === undefined
       ? messagePage(portal.files, 'You are signed in. Continue in your terminal.')
-      : joinPage(portal.files, entry);
+      : signedInPage(portal.files, entry);
   return htmlResponse(shown);
 }
 

@@ -47,7 +47,7 @@ inBrowser('a waiting browser is disturbed by the key of a second browser, but no
 
   await press(second.page, 'Create my key');
   const replacement = await fingerprintOf(second);
-  await first.page.getByRole('alert').getByText('another browser or terminal has sent a key').waitFor();
+  await heading(first.page, 'another browser or terminal has sent a key');
   await runOk(t, first.cluster, 'user', 'approve', first.name, '--fingerprint', replacement);
   await second.page.reload();
   await checkKit(second);
@@ -65,7 +65,7 @@ inBrowser('two tabs send one request, and show its rejection after a reload', as
   await press(second.page, 'Send request');
   t.is(await fingerprintOf(second), fingerprint);
   await runOk(t, first.cluster, 'user', 'reject', first.name, '--reason', 'ask <b>first</b>');
-  const rejection = first.page.getByRole('alert').getByText('rejected your request (ask <b>first</b>)');
+  const rejection = first.page.locator('#ended').getByText(/rejected your request\.\s*ask <b>first<\/b>/);
   await rejection.waitFor();
   await first.page.reload();
   await rejection.waitFor();
@@ -160,7 +160,7 @@ inBrowser('the administrator sees which invitations are open, and why the others
   ] as const) {
     await page.goto(link);
     await enterCode(page, code);
-    await page.getByText(`this invitation was withdrawn: ${hint}`).waitFor();
+    await page.getByText(`this invitation was withdrawn. ${hint}`).waitFor();
   }
   await runOk(t, cluster, 'user', 'remove', 'end-gone', '--yes');
 

@@ -13,6 +13,7 @@ import { main, quorate, runHere } from '../../../support/quorate.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { shared } from '../../../support/shared-fixture.ts';
 import { inKit } from '../../../support/shell.ts';
+import { runPageLines } from '../kits.ts';
 import { runningPortal } from '../portal.ts';
 import { runningProvider } from '../provider.ts';
 import { consentToRenewals, signInAs, signInAtPortal } from './pages.ts';
@@ -70,14 +71,14 @@ requires(...programs).serial(
     t.regex(refused.stderr, /your account no longer has access/);
     t.regex((await inKit(kit, 'ann', 'etcdctl get /app/hello')).stderr, /permission denied/);
     await signInAtPortal(page, portal, '17');
-    t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups has access to demo/);
+    t.regex((await page.textContent('#ended')) ?? '', /None of your groups has access/);
     const removed = await cluster.run(['user', 'remove', 'ann', '--yes']);
     t.is(removed.code, 0, removed.stderr);
     t.is((await cluster.run(['plan'])).code, 0);
     for (const name of ['ann', 'renamed']) {
       directory.set('17', { name, groups: ['dev'] });
       await signInAtPortal(page, portal, '17');
-      t.regex((await page.textContent('[role=alert]')) ?? '', /none of your groups|can't get access/, name);
+      t.regex((await page.textContent('#ended')) ?? '', /An administrator has ended your access/, name);
     }
   },
 );
@@ -148,29 +149,43 @@ requires(...programs).serial(
     for (const [name, reason] of Object.entries(names)) {
       directory.set('mallory', { name, groups: ['ops'] });
       await signInAtPortal(page, portal, 'mallory');
-      t.regex((await page.textContent('[role=alert]')) ?? '', /administrator/);
+      t.regex((await page.textContent('#ended')) ?? '', /administrator/);
       t.regex(portal.events.at(-1)?.reason ?? '', reason);
     }
     await page.goto(portal.url);
     await page.click('text="Sign in"');
     await page.goto(`${portal.url}/sign-in/callback?code=stolen&state=wrong&iss=${signIn.settings.issuer}`);
-    t.regex((await page.textContent('[role=alert]')) ?? '', /you are not signed in/);
+    t.regex((await page.textContent('#ended')) ?? '', /was started in another browser/);
     t.regex(portal.events.at(-1)?.reason ?? '', /state/);
     t.deepEqual(await listUsers(), before);
   },
 );
 
-requires(...programs).serial('without a refresh token, renewal asks to sign in again', async (t) => {
-  const { portal, directory } = await portals.confidential(t);
-  directory.set('eve', { groups: ['dev'], once: true });
-  const page = await browserPage(t);
-  await signInAtPortal(page, portal, 'eve');
-  const kit = await downloadedKit(page, portal.home, 'eve');
-  const refused = await runHere(['user', 'renew', kit]);
-  t.is(refused.code, 1);
-  t.regex(refused.stderr, /you have to sign in again\nhint: quorate join 'https:\/\/localhost:\d+\/#[\w-]{43}'/);
-  t.is((await inKit(kit, 'eve', 'etcdctl put /app/hello world')).stdout, 'OK\n');
-});
+requires(...programs).serial(
+  'without a refresh token, the kit says when to sign in again, and sets up no renewal',
+  async (t) => {
+    const { portal, directory } = await portals.confidential(t);
+    directory.set('eve', { groups: ['dev'], once: true });
+    const page = await browserPage(t);
+    await signInAtPortal(page, portal, 'eve');
+    const kit = await downloadedKit(page, portal.home, 'eve');
+    const date = / by \d{4}-\d\d-\d\d \d\d:\d\d UTC/;
+    t.regex(await page.innerText('#done'), date);
+    t.notRegex(await page.innerText('#done'), /automatic renewal/);
+    t.regex(readFileSync(join(kit, 'README.md'), 'utf8'), date);
+    const setup = await runPageLines(portal, 'sh "$KIT/.setup.sh"', { KIT: kit });
+    t.regex(setup.stdout, date);
+    t.regex(setup.stdout, /connected to demo as eve/);
+    t.notRegex(setup.stdout + setup.stderr, /renews this kit|warning|error/);
+    const refused = await runHere(['user', 'renew', kit]);
+    t.is(refused.code, 1);
+    t.regex(
+      refused.stderr,
+      /this kit works until it expires, and then you have to sign in again\nhint: quorate join 'https:\/\/localhost:\d+\/#[\w-]{43}'/,
+    );
+    t.is((await inKit(kit, 'eve', 'etcdctl put /app/hello world')).stdout, 'OK\n');
+  },
+);
 
 test('a session ticket works once and expires, and the oldest is evicted at the limit', (t) => {
   const dropped: string[] = [];

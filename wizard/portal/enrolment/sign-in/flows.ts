@@ -4,6 +4,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { generateInvitationCode, normalizeCode } from '../../codes.ts';
 import type { PortalContext } from '../../context.ts';
+import { endedError } from '../../errors.ts';
 import { Sessions } from '../../sessions.ts';
 import { noAccessError, type OidcAccount } from './account.ts';
 import type { AuthorizationChecks, OidcProvider } from './provider.ts';
@@ -102,8 +103,7 @@ export class SignInFlows {
    */
   async finish(ticket: string, search: string): Promise<Outcome> {
     const started = this.#browsers.find(ticket, this.#context.now());
-    if (started === undefined)
-      throw noAccessError('a callback with an unknown state', 'you are not signed in', 'sign in again');
+    if (started === undefined) throw endedError('sign-in', 'unknown', 'a callback with an unknown state');
     started.outcome ??= this.#redeem(started, search).catch((error: unknown) => {
       // After an outage, the provider may still accept the code.
       if (error instanceof WizardError && error.code === 'not-running') started.outcome = undefined;

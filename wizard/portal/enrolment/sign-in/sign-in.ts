@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { dayMs } from '#pki';
 import { afterFailedCheck } from '../../../access/desired/sign-in.ts';
 import {
@@ -14,6 +15,7 @@ import { WizardError } from '../../../util/errors/errors.ts';
 import { formatTimestamp } from '../../../util/format.ts';
 import { generateInvitationCode, hashCode } from '../../codes.ts';
 import type { PortalContext } from '../../context.ts';
+import { endedError } from '../../errors.ts';
 import { type Admission, admit, type EnrolmentMethod } from '../method.ts';
 import {
   callbackPath,
@@ -23,7 +25,7 @@ import {
   type OidcAccount,
   signedOutError,
 } from './account.ts';
-import { SignInFlows, signInLifetimeMs } from './flows.ts';
+import { type AdmissionCode, SignInFlows, signInLifetimeMs } from './flows.ts';
 import { OidcProvider } from './provider.ts';
 import { applyRoles, resolveAccountUser } from './users.ts';
 
@@ -32,12 +34,24 @@ const maxChecksPerRound = 200;
 /** Ends a round during an outage, in which each check may wait for its timeout. */
 const maxFailuresInARow = 5;
 
+/** The error for a user whom the portal can't check with the provider. They keep the roles that they have. */
+function uncheckedError({ roles }: PortalUser, reason: string): WizardError {
+  if (roles.length === 0) return signedOutError(reason);
+  const what =
+    'your sign-in provider allows no renewal: this kit works until it expires, and then you have to sign in again';
+  return new WizardError('signed-out', what, { reason });
+}
+
 /** Admits users of an OIDC provider with the roles that their groups give, and keeps these up to date. */
 export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   readonly flows: SignInFlows;
   readonly provider: OidcProvider;
   readonly #context: PortalContext;
   readonly #settings: SignInSettings;
+  /** Everything that the sign-ins in progress depend on. */
+  readonly #client: object;
+  /** Shared with the earlier instances whose sign-ins this one has taken over. */
+  readonly #latest: { method: SignInMethod };
   /** The latest pending refresh of each user. */
   readonly #refreshes = new Map<string, Promise<void>>();
   readonly #checkedAt = new Map<string, number>();
@@ -45,21 +59,32 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
   /** The value of `#successes` at each user's last failed check. */
   readonly #successesAtFailure = new Map<string, number>();
 
-  /** Create a new instance whenever the settings change. */
-  constructor(context: PortalContext, settings: SignInSettings) {
+  /**
+   * Create a new instance whenever the settings change.
+   * @param earlier - Its sign-ins in progress continue under the new settings if only the access rules have changed.
+   *   Otherwise they are ended.
+   */
+  constructor(context: PortalContext, settings: SignInSettings, earlier?: SignInMethod) {
     const { contact, signInSecret: secret, providerCas } = context.files;
     this.#context = context;
     this.#settings = settings;
-    this.provider = new OidcProvider({
-      settings,
-      secret,
-      ca: providerCas.get(settings.caFile ?? ''),
-      callback: contact.url + callbackPath,
-    });
-    this.flows = new SignInFlows(context, this.provider, async (account) => {
-      const { id, secret: code } = await this.authorize(account);
-      return { id, code };
-    });
+    const options = { secret, ca: providerCas.get(settings.caFile ?? ''), callback: contact.url + callbackPath };
+    this.#client = { ...settings, roles: undefined, blocked: undefined, ...options };
+    this.provider = new OidcProvider({ settings, ...options });
+    if (earlier !== undefined && isDeepStrictEqual(earlier.#client, this.#client)) {
+      this.flows = earlier.flows;
+      this.#latest = earlier.#latest;
+      this.#latest.method = this;
+      return;
+    }
+    earlier?.flows.close();
+    this.#latest = { method: this };
+    this.flows = new SignInFlows(context, this.provider, (account) => this.#latest.method.#admit(account));
+  }
+
+  async #admit(account: OidcAccount): Promise<AdmissionCode> {
+    const { id, secret: code } = await this.authorize(account);
+    return { id, code };
   }
 
   /** @returns the admission, and its code */
@@ -88,12 +113,9 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     // Record a user without roles only if a record already exists.
     if (roles.length > 0 || known !== undefined) await applyRoles(context, person);
     if (roles.length === 0) {
-      const what = `none of your groups has access to ${context.files.settings.cluster}`;
-      throw noAccessError(
-        explainMissingRoles(name, groups, settings),
-        what,
-        'ask the administrator which group you need',
-      );
+      const reason = explainMissingRoles(name, groups, settings);
+      if (!settings.blocked?.includes(name)) throw endedError('sign-in', 'rejected', reason);
+      throw known === undefined ? noAccessError(reason) : endedError('sign-in', 'removed', reason);
     }
     const secret = generateInvitationCode();
     const renewable = refreshToken !== undefined;
@@ -198,11 +220,8 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
     if (person.refreshToken === undefined || !isSameIssuer(person.issuer, settings.issuer)) {
       // Without the journal, nothing tells whether the user left after the snapshot.
       if (isStale === true) return this.#end(person, `${name} can't be checked after a restore`);
-      throw signedOutError(
-        person.refreshToken === undefined
-          ? `there is no refresh token of ${name}`
-          : `${name} signed in at ${person.issuer}`,
-      );
+      if (person.refreshToken === undefined) throw uncheckedError(person, `there is no refresh token of ${name}`);
+      throw signedOutError(`${name} signed in at ${person.issuer}`);
     }
     // The user may be removed, or sign in again, while the provider is asked.
     let current: PortalUser = person;
@@ -224,7 +243,7 @@ export class SignInMethod implements EnrolmentMethod<OidcAccount> {
           hint: 'try again in a moment',
         });
       // Without a limit, a user who has left their groups would renew for good.
-      if (person.roles.length === 0 || settings.maxDays === undefined) throw signedOutError(reason);
+      if (person.roles.length === 0 || settings.maxDays === undefined) throw uncheckedError(person, reason);
       await accounts.save({ ...current, failing: undefined });
       return context.log('kept roles', { name, reason });
     }

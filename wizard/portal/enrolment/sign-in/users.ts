@@ -9,6 +9,7 @@ import { accountKey, isSameIssuer, type PortalUser } from '../../../access/recor
 import { readAccessFacts, syncAccess } from '../../../access/sync.ts';
 import type { SignInSettings } from '../../../plan/plan.ts';
 import type { PortalContext } from '../../context.ts';
+import { endedError } from '../../errors.ts';
 import { noAccessError, type OidcAccount, signedOutError, userNameFromClaims } from './account.ts';
 
 /**
@@ -33,7 +34,7 @@ export async function resolveAccountUser(
     (event) => event.kind === 'signed-in' && event.account === accountKey({ issuer, subject }),
   );
   if (former !== undefined && settings.blocked?.includes(former.user))
-    throw noAccessError(`${former.user} is in portal.signIn.blocked`);
+    throw endedError('sign-in', 'removed', `${former.user} is in portal.signIn.blocked`);
   const name = userNameFromClaims(account, files.settings);
   const other = people.find((each) => each.name === name);
   if (other !== undefined) {
