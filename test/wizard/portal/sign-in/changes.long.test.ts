@@ -112,7 +112,7 @@ requires('etcdctl', 'curl', 'openssl').serial('signed-in users after a restore, 
   for (const kit of [tia, ann, tia]) t.true(await canRenew(kit), kit.name);
   directory.set('impostor', { name: 'ann', groups: ['dev'] });
   t.regex(await signInPage(portal, 'impostor'), /get access here/);
-  t.regex(await signInPage(portal, 'vic'), /get access here/);
+  t.regex(await signInPage(portal, 'vic'), /An administrator has ended your access/);
   cluster.writePlan((text) =>
     withValue(text, replaceAt(readYamlValue(text), ['portal', 'signIn', 'blocked'], undefined)),
   );

@@ -29,7 +29,7 @@ async function setUp(t: ExecutionContext) {
   };
   /** @returns the reason in the portal's log */
   const refusal = async (): Promise<string> => {
-    t.regex(await signInPage(here, ''), /role="alert">\w/);
+    t.regex(await signInPage(here, ''), /id="ended"[^>]* data-state="\w+">\s*<h2[^>]*>\w/);
     return here.events.at(-1)?.reason ?? '';
   };
   return { here, state, settings, auth, use, refusal };
