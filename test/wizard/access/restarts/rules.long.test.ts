@@ -29,6 +29,7 @@ import { updateUnconfirmedRevocations } from '../../../../wizard/dir/unconfirmed
 import { rootTls } from '../../../../wizard/members/client/versions.ts';
 import type { Member } from '../../../../wizard/plan/plan.ts';
 import { Connection } from '../../../lifecycle/access/connection.ts';
+import { testAuthority } from '../../../support/certificates.ts';
 import { rootClient } from '../../../support/local-cluster.ts';
 import { freePort } from '../../../support/ports.ts';
 import { prepared } from '../../../support/prepared-cluster.ts';
@@ -217,6 +218,15 @@ test('a certificate that a silent member could not be asked about is not known t
   t.deepEqual(await recorded(), ['app: all'], 'nothing is saved unless that is requested');
   await observeOwedRestarts(workspace, { saves: true, restarted: { members: ['m1', 'm2'], ids } });
   t.deepEqual(await recorded(), ['app: m1,m2']);
+});
+
+test('a restart counts for an unconfirmed revocation once the member rejects the certificate', async (t) => {
+  const { workspace, recorded } = await arrange(t, { owed: [revoked('app')], accepted: 'app' });
+  const { cert, key } = await (await testAuthority(t)).client('app');
+  await updateUnconfirmedRevocations(workspace.dir, new Date(), (all) => all.map((each) => ({ ...each, cert, key })));
+  const { ids } = await observeOwedRestarts(workspace);
+  await observeOwedRestarts(workspace, { saves: true, restarted: { members: ['m1'], ids } });
+  t.deepEqual(await recorded(), ['app: m2*']);
 });
 
 test('a restart counts only for its members, and for the entries from before it', async (t) => {
