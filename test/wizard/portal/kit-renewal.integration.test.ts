@@ -58,7 +58,6 @@ requires(...tools).serial('user renew --watch retries a failed reload command, a
 
   const failing = watch('touch tried; sleep 1; false');
   await until('the reload command has run', () => has('tried'));
-  // Unlike SIGTERM, this lets the command report the attempt.
   failing.kill('SIGINT');
   t.regex((await failing.ended).stderr, /reload command .* failed; trying again in an hour\nhint: correct it/);
 

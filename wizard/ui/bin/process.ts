@@ -49,6 +49,19 @@ process.on('SIGINT', () => {
   controller.abort();
 });
 
+/** How long a command may take to cancel after SIGTERM, whose sender may not send another signal. */
+const terminationMs = 30_000;
+
+/** A repeated SIGTERM does not exit immediately, because `timeout` and `npx` deliver a single one twice. */
+function terminate(): void {
+  terminal.releaseMessages();
+  controller.abort();
+  setTimeout(() => process.exit(exitCodes.cancelled), terminationMs).unref();
+}
+
+// A member has its own handler, and takes as long as its shutdown needs.
+if (args[0] !== 'serve') process.on('SIGTERM', terminate);
+
 try {
   process.exitCode = await runCli({
     args,

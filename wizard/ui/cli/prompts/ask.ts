@@ -167,10 +167,11 @@ async function askOnScreen(
   placement?: Placement,
 ): Promise<Answer | typeof backAnswer> {
   if (ignoresTypeAhead) await drainInput();
-  const goingBack = new AbortController();
-  const { signal } = goingBack;
+  const closing = new AbortController();
+  const { signal } = closing;
+  const onTerminate = (): void => closing.abort(new EndOfInputError());
   const onKey = (_: unknown, key: { readonly name?: string } | undefined): void => {
-    if (mayGoBack && key?.name === 'escape') goingBack.abort();
+    if (mayGoBack && key?.name === 'escape') closing.abort();
   };
   // inquirer submits the first line of a paste and drops the rest, so collect the other lines here.
   let furtherLines = '';
@@ -180,15 +181,18 @@ async function askOnScreen(
   };
   if (question.kind === 'text' && question.isList) process.stdin.prependListener('data', onData);
   process.stdin.on('keypress', onKey);
+  process.once('SIGTERM', onTerminate);
   try {
     const room = placement?.room ?? (process.stderr.rows || 24) - 1;
     const answer = await prompt(promptOf(question, room), signal, placement);
     return typeof answer === 'string' && question.kind !== 'secret' ? (answer + furtherLines).trim() : answer;
   } catch (error) {
+    if (signal.reason instanceof EndOfInputError) throw signal.reason;
     if (signal.aborted) return backAnswer;
     throw error;
   } finally {
     process.stdin.off('keypress', onKey).off('data', onData);
+    process.off('SIGTERM', onTerminate);
   }
 }
 

@@ -84,17 +84,17 @@ function chosen(question: ChoiceQuestion, typed: string): Read {
 
 /**
  * Reads one line from stdin.
- * @throws {@link EndOfInputError} on Ctrl-C or Ctrl-D.
+ * @throws {@link EndOfInputError} on Ctrl-C, Ctrl-D or SIGTERM.
  */
 function readLine(prompt: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const input = createInterface({ input: process.stdin, output: process.stderr, terminal: false });
     const end = (): void => {
-      process.off('SIGINT', end);
+      process.off('SIGINT', end).off('SIGTERM', end);
       input.close();
       reject(new EndOfInputError());
     };
-    process.once('SIGINT', end);
+    process.once('SIGINT', end).once('SIGTERM', end);
     input.once('close', end);
     process.stderr.write(prompt);
     input.once('line', (line) => {

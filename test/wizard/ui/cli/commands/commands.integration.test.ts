@@ -177,27 +177,28 @@ test('--yes is taken by every command', async (t) => {
   }
 });
 
-test('Ctrl-C stops apply with exit code 130, and the next run finishes', async (t) => {
-  const dir = temporaryFolder(t);
-  // RSA keys take long enough to be interrupted.
-  const members = [1, 2, 3].map((index) => `{ name: m${index}, host: 10.0.0.${index} }`).join(', ');
-  writeFileSync(
-    join(dir, 'quorate.yaml'),
-    `version: 1\ncluster: { name: demo, run: systemd }\nmembers: [${members}]\npki: { keyType: rsa-2048 }\n`,
-  );
-  const running = start(['apply', '--dir', dir]);
-  const deadline = Date.now() + 30_000;
-  while (!existsSync(join(dir, 'pki/ca.key')) && Date.now() < deadline) await delay(2);
-  running.kill('SIGINT');
-  const { code, stderr } = await running.ended;
-  t.is(code, 130);
-  t.regex(
-    stderr,
-    /^(\[\d+\/\d+\] .*\n)*stopped after \d+ of \d+ steps\nhint: run the same command again to continue\n$/,
-  );
-  t.is((await runHere(['apply', '--dir', dir])).code, 0);
-  t.is((await runHere(['plan', '--dir', dir])).code, 0);
-});
+for (const signal of ['SIGINT', 'SIGTERM'] as const)
+  test(`${signal} stops apply with exit code 130, and the next run finishes`, async (t) => {
+    const dir = temporaryFolder(t);
+    // RSA keys take long enough to be interrupted.
+    const members = [1, 2, 3].map((index) => `{ name: m${index}, host: 10.0.0.${index} }`).join(', ');
+    writeFileSync(
+      join(dir, 'quorate.yaml'),
+      `version: 1\ncluster: { name: demo, run: systemd }\nmembers: [${members}]\npki: { keyType: rsa-2048 }\n`,
+    );
+    const running = start(['apply', '--dir', dir]);
+    const deadline = Date.now() + 30_000;
+    while (!existsSync(join(dir, 'pki/ca.key')) && Date.now() < deadline) await delay(2);
+    running.kill(signal);
+    const { code, stderr } = await running.ended;
+    t.is(code, 130);
+    t.regex(
+      stderr,
+      /^(\[\d+\/\d+\] .*\n)*stopped after \d+ of \d+ steps\nhint: run the same command again to continue\n$/,
+    );
+    t.is((await runHere(['apply', '--dir', dir])).code, 0);
+    t.is((await runHere(['plan', '--dir', dir])).code, 0);
+  });
 
 test('apply names a file that is in the place of a folder', async (t) => {
   const dir = temporaryFolder(t);

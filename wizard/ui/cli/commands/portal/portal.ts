@@ -9,17 +9,16 @@ import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { abortOnSignals, untilAborted } from '../end-signal.ts';
+import { untilAborted } from '../end-signal.ts';
 
 /** Runs `quorate portal`, which serves until it receives a signal unless `--detach` or `--prepare` is given. */
 export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
-  const { terminal, now } = context;
+  const { terminal, now, signal } = context;
   if (given.detach === true) return detach(context, given);
   const prepared = given.prepare === true || given.folder === undefined ? await prepare(context, given) : undefined;
   const ownFolder = join(context.dir, portalFolder(prepared?.plan.portal?.member));
   if (given.prepare === true) return terminal.result(ownFolder);
   const folder = resolveOptionalPath(given.folder) ?? ownFolder;
-  const { signal } = abortOnSignals('SIGTERM', 'SIGINT');
   // A line of JSON for each event, for the journal.
   const log = (event: string, details: Readonly<Record<string, unknown>>): void =>
     terminal.result(JSON.stringify({ at: now().toISOString(), event, ...details }));
