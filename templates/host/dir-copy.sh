@@ -23,11 +23,13 @@ end_lease() {
 
 copy_header() { [ ! -r "$dir_copy" ] || head -n 2 "$dir_copy"; }
 
-# The copy is on standard input, and $1 is its SHA-256. Upkeep then takes it off the host.
+# The copy is on standard input, and $1 is its SHA-256.
 store_copy() {
   private_folder "${dir_copy%/*}"
   receive "$1" "${dir_copy%/*}"
   sync "$received"
   mv "$received" "$dir_copy"
-  [ ! -e "$etc/upkeep.json" ] || systemctl start --no-block "$prefix-upkeep.service" || true
 }
+
+# Upkeep takes the copy off the host.
+start_upkeep() { [ ! -e "$etc/upkeep.json" ] || systemctl start --no-block "$prefix-upkeep.service" || true; }

@@ -14,7 +14,7 @@ run_action() {
     # Without the lock, which a service that the package manager starts would inherit.
     install_packages) install_packages "$@" ;;
     starts_empty) ! would_start_empty || echo yes ;;
-    lease | end_lease | copy_header | list_backups | send_backup | send_release) "$action" "$@" ;;
+    lease | end_lease | copy_header | start_upkeep | list_backups | send_backup | send_release) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
     # These take the lock once their input is complete.
     take_over | receive_data | store_copy) "$action" "$@" ;;

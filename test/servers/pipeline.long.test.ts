@@ -1,39 +1,13 @@
 // Two administrators and the jobs of docs/how-to/automation.md take turns.
 
-import { execFileSync } from 'node:child_process';
-import { symlink, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { delimiter, join } from 'node:path';
-import type { ExecutionContext } from 'ava';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
-import { temporaryFolder } from '../support/folders.ts';
 import '../support/restore-environment.ts';
-import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.ts';
-import { createAgeKey, createRepository, revokeAndCommit } from './pipeline.ts';
+import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
-import { bootServers, onServersWith, type Servers } from './servers.ts';
+import { bootServers, onServersWith } from './servers.ts';
 import { clientOf, stateOf } from './site.ts';
-import { serveOnNetwork } from './workstation.ts';
-
-/** Serves etcd 3.5 and 3.6 like their download server, and returns their versions. */
-async function serveEtcd(t: ExecutionContext, network: Servers<3>): Promise<string[]> {
-  const mirror = temporaryFolder(t);
-  const { PATH } = process.env;
-  const versions: string[] = [];
-  for (const minor of ['3.5', '3.6'] as const) {
-    const [, version = ''] = /Version: (\S+)/.exec(execFileSync(binaryOf(minor), ['--version']).toString()) ?? [];
-    const bin = temporaryFolder(t);
-    await symlink(binaryOf(minor), join(bin, 'etcd'));
-    process.env.PATH = `${bin}${delimiter}${PATH}`;
-    writeEtcdMirror(mirror, version);
-    versions.push(version);
-  }
-  process.env.PATH = PATH;
-  await serveOnNetwork(t, network, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
-  process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
-  process.env.XDG_CACHE_HOME = temporaryFolder(t);
-  return versions;
-}
 
 const { serial: test } = withVersions(['3.5', '3.6'], onServersWith('git', 'etcdctl', 'python3'));
 
@@ -41,7 +15,7 @@ test('two administrators and a job take turns, and no change is undone', async (
   const network = withCommandHost(t, await bootServers(t, 3));
   const { servers } = network;
   const [h1, h2, h3] = servers;
-  const [older = '', newer = ''] = await serveEtcd(t, network);
+  const [older = '', newer = ''] = await serveEtcd(t, network, [binaryOf('3.5'), binaryOf('3.6')]);
   const repository = await createRepository(t, network);
   const [kim, lee, jobKey] = [
     await repository.clone('kim'),

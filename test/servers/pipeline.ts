@@ -1,7 +1,8 @@
 // A git repository with a plan, the clones of its administrators, and the jobs of docs/how-to/automation.md.
 
+import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { ExecutionContext } from 'ava';
@@ -9,7 +10,10 @@ import { temporaryFolder } from '../support/folders.ts';
 import { commandsUnder } from '../support/markdown.ts';
 import { execute } from '../support/programs.ts';
 import { main } from '../support/quorate.ts';
+import { writeEtcdMirror } from '../wizard/members/packaging/etcd-mirror.ts';
 import { type AdminMachine, adminAt } from './quorate.ts';
+import type { Servers } from './servers.ts';
+import { serveOnNetwork } from './workstation.ts';
 
 const [reviewJob = '', applyJob = '', besideJob = ''] = commandsUnder(
   readFileSync('docs/how-to/automation.md', 'utf8'),
@@ -74,6 +78,9 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
     review: (branch: string) => runJob(reviewJob, branch),
     /** @param more - Commands that run after the job's own, with its DIR. */
     apply: (keyFile: string, more = '') => runJob(applyJob + more, 'main', { AGE_KEY_FILE: keyFile }),
+    /** Runs the same job with the programs in `folder` first in its PATH. */
+    applyWith: (keyFile: string, folder: string) =>
+      runJob(`PATH='${folder}':$PATH\n${applyJob}`, 'main', { AGE_KEY_FILE: keyFile }),
     /** An administrator's clone, whose folder `quorate` is their DIR. */
     async clone(name: string) {
       const [folder, key] = [temporaryFolder(t), await createAgeKey(t, name)];
@@ -94,4 +101,28 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
       };
     },
   };
+}
+
+/** Serves these binaries of etcd like its download server, and returns their versions. */
+export async function serveEtcd(
+  t: ExecutionContext,
+  network: Servers<3>,
+  binaries: readonly string[],
+): Promise<string[]> {
+  const mirror = temporaryFolder(t);
+  const { PATH } = process.env;
+  const versions: string[] = [];
+  for (const binary of binaries) {
+    const [, version = ''] = /Version: (\S+)/.exec(execFileSync(binary, ['--version']).toString()) ?? [];
+    const bin = temporaryFolder(t);
+    await symlink(binary, join(bin, 'etcd'));
+    process.env.PATH = `${bin}${delimiter}${PATH}`;
+    writeEtcdMirror(mirror, version);
+    versions.push(version);
+  }
+  process.env.PATH = PATH;
+  await serveOnNetwork(t, network, 'python3', '-u', '-m', 'http.server', '--directory', mirror, '80');
+  process.env.QUORATE_ETCD_MIRROR = 'http://10.78.0.1';
+  process.env.XDG_CACHE_HOME = temporaryFolder(t);
+  return versions;
 }

@@ -47,6 +47,8 @@ export interface AccessSite {
    * this method records nothing.
    */
   oweRestart?<Result>(users: readonly string[], change: () => Promise<Result>): Promise<Result>;
+  /** Called before an update's first request, once all that it needs is recorded. */
+  beforeSteps?(): Promise<void>;
   /** Adds events to the access history, and returns the whole history. */
   record(events: readonly NewAccessEvent[]): Promise<AccessHistory>;
   /**
@@ -261,7 +263,10 @@ export async function applyAccessUpdate(
   const losers = site.oweRestart === undefined ? [] : await findLostReads(site.client, change, site.signal);
   await onStart?.();
   const log = await logEvents(site, facts.log, [...decisions, ...permissionEventsBefore(facts, phases)]);
-  const write = () => writeToStore(site, update, passwords, progress);
+  const write = async () => {
+    if (flattenPhases(phases).length + decisions.length > 0) await site.beforeSteps?.();
+    return writeToStore(site, update, passwords, progress);
+  };
   const stored = await (site.oweRestart !== undefined && losers.length > 0 ? site.oweRestart(losers, write) : write());
   return recordUpdate(site, update, { ...facts, ...stored, log });
 }

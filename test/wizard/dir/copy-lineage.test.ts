@@ -1,6 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
 import test from 'ava';
-import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.ts';
 import {
   ancestorsAfter,
   type CopyLineage,
@@ -8,7 +7,8 @@ import {
   copyId,
   isSupersededBy,
   latestCopies,
-} from '../../../wizard/operations/sharing/copy-lineage.ts';
+} from '../../../wizard/dir/copy-lineage.ts';
+import { dirCopyFileName, parseDirCopyHeader, signDirCopy } from '../../../wizard/dir/dir-copy.ts';
 import { fc } from '../../support/fast-check.ts';
 
 const childOf = (parent: CopyLineage, digest: string) => ({

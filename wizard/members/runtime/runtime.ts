@@ -36,7 +36,7 @@ export interface PendingChange {
   readonly isFetched?: true;
 }
 
-export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
+export interface GuardOptions extends Pick<Session, 'dir' | 'signal' | 'isUrgent'> {
   /**
    * How the command uses the hosts. With `check`, they are checked for a newer copy of DIR first, and record DIR's
    * generation afterwards. With `read`, they are only checked. With `deploy`, the command itself deploys over SSH. With
@@ -52,18 +52,26 @@ export interface GuardOptions extends Pick<Session, 'dir' | 'signal'> {
 }
 
 /** The hosts that keep the copy of DIR for the plan's `admins`. */
-export interface SharedHosts {
+export interface CopyStore {
+  /**
+   * Returns the header of each reachable host's copy of DIR, by member name. It is undefined if the host has no copy.
+   */
+  readHeaders(): Promise<ReadonlyMap<string, DirCopyHeader | undefined>>;
+  /** Uploads a copy of DIR to these members' hosts. Hosts on which the member is not installed are skipped. */
+  storeCopy(
+    copy: Buffer,
+    members: readonly string[],
+  ): Promise<{ readonly stored: readonly string[]; readonly failures: readonly Error[] }>;
+}
+
+export interface SharedHosts extends CopyStore {
   /**
    * Runs `work` while holding a lease on the hosts, which keeps other administrators from changing the cluster.
    * @throws {@link WizardError} `busy` if another administrator holds the lease for too long.
    */
   withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result>;
-  /**
-   * Returns the header of each reachable host's copy of DIR, by member name. It is undefined if the host has no copy.
-   */
-  readHeaders(): Promise<ReadonlyMap<string, DirCopyHeader | undefined>>;
-  /** Uploads a copy of DIR to these members' hosts, and returns the errors of the uploads that failed. */
-  storeCopy(copy: Buffer, members: readonly string[]): Promise<readonly Error[]>;
+  /** Lets these members' hosts pass their copy on to the backups now, and not at their next upkeep. */
+  forwardCopy(members: readonly string[]): Promise<void>;
 }
 
 export interface StartInstructions {
@@ -203,6 +211,11 @@ export interface MemberDriver {
   openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
   /** Opens the hosts that keep the shared copy of DIR. Absent if the members have no hosts that Quorate reaches. */
   openSharedHosts?(session: Session): Promise<SharedHosts>;
+  /**
+   * Stores a copy of a shared DIR on those hosts, if they accept it. Call it before a write to the store that depends on
+   * what DIR has recorded. Rollouts store the copy themselves.
+   */
+  storeCopyAhead?(session: Pick<Session, 'dir' | 'signal'>): Promise<void>;
   /** Gives access to the hosts' backups and free space. Undefined unless Quorate has installed the members over SSH. */
   openHostDisks?(session: Session): Promise<HostDisks | undefined>;
   /** The last lines of a member's log. Absent if something else starts the members. */

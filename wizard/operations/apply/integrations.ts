@@ -2,6 +2,7 @@
 // files, the upkeep timer and the administrators' copy of DIR.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.ts';
+import { lastDirCopySection } from '../../members/packaging/dir-contents.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { backupSettings } from '../../plan/plan.ts';
 import { command } from '../../util/errors/hints.ts';
@@ -9,7 +10,6 @@ import { pluralize } from '../../util/format.ts';
 import type { Change } from '../edits/change.ts';
 import { automaticChange, manualChange } from '../edits/change.ts';
 import { uploadToControlPlane } from '../kubernetes/bundles.ts';
-import { lastDirCopySection } from '../sharing/contents.ts';
 import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.ts';
 import type { ListOptions } from './member-phase/phase.ts';
 

@@ -9,16 +9,17 @@ import {
 } from '../../dir/authority-history.ts';
 import { readInstalledCrl, throwConflicts } from '../../members/runtime/hosts/conflicts.ts';
 import { addDeployedMembers } from '../../members/runtime/hosts/deployed.ts';
-import type { IdentifiedHost } from '../../members/runtime/hosts/generations.ts';
-import { identifyHosts, recordGeneration } from '../../members/runtime/hosts/generations.ts';
+import { recordGeneration } from '../../members/runtime/hosts/generations.ts';
+import { type IdentifiedHost, identifyHosts } from '../../members/runtime/hosts/identify.ts';
 import { inheritGenerations } from '../../members/runtime/hosts/lineage.ts';
 import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { supersedeHostDirCopies } from '../sharing/share.ts';
 
-const identify = (workspace: Workspace) =>
-  identifyHosts({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, true);
+const hostContext = (workspace: Workspace) => ({ ...workspace, layout: workspace.runtime.layout.hostLayout() });
+
+const identify = (workspace: Workspace) => identifyHosts(hostContext(workspace), true);
 
 export interface RevocationRecovery {
   /** The serial numbers that were added to DIR's revocations. */
@@ -78,9 +79,9 @@ export const importOtherCaRevocations = (options: Workspace): Promise<readonly s
   );
 
 /**
- * Imports the hosts' revocations, and marks DIR as the newest copy. On the hosts, only Quorate's records change. The
- * caller must hold DIR's lock. It throws `host-failed` if no host can be reached, or `host-unfit` if the hosts trust
- * another CA.
+ * Imports the hosts' revocations, and marks DIR as the newest copy. On the hosts, only Quorate's records and the
+ * copy of a shared DIR change. The caller must hold DIR's lock. It throws `host-failed` if no host can be reached, or
+ * `host-unfit` if the hosts trust another CA.
  */
 export const recoverRevocationsFromHosts = (options: Workspace): Promise<RevocationRecovery> =>
   withSshPool(options, async () => {
@@ -103,7 +104,7 @@ export const recoverRevocationsFromHosts = (options: Workspace): Promise<Revocat
       options.dir,
       running.map(({ member }) => member.name),
     );
-    return { imported, failures: [...unreachable, ...(await recordGeneration(own, options))] };
+    return { imported, failures: [...unreachable, ...(await recordGeneration(own, hostContext(options)))] };
   });
 
 /** Imports the revocations from a copy of one host's CRL, for hosts without SSH. */

@@ -19,11 +19,11 @@ import { withLock } from '../../dir/lock.ts';
 import { parseOwnPlan } from '../../dir/plan-store.ts';
 import { replaceRecord } from '../../dir/record-write.ts';
 import { findOutdatedPlan } from '../../dir/revisions.ts';
+import { lastDirCopySection } from '../../members/packaging/dir-contents.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
-import { lastDirCopySection } from '../sharing/contents.ts';
 import type { AccessState } from '../users/state.ts';
 import { readAccessState } from '../users/state.ts';
 

@@ -7,17 +7,23 @@ import { Readable } from 'node:stream';
 import { ensureFolder, listSubfolders, pathExists, replaceFile, setMode } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.ts';
 import { handlerOf } from '../../artifacts/kinds.ts';
+import { ancestorsAfter, type CopyLineage, compareCopies, isSupersededBy } from '../../dir/copy-lineage.ts';
 import { describeDirCopy } from '../../dir/dir-copy.ts';
 import { kitsFolder, pkiFolder, retiredPath, runFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { mergeUpkeepResults } from '../../dir/upkeep-record.ts';
 import { type AgeIdentity, decryptStream } from '../../members/packaging/age.ts';
+import {
+  digestOf,
+  lastDirCopySection,
+  readLastDirCopy,
+  sharedEntries,
+  sharedPaths,
+} from '../../members/packaging/dir-contents.ts';
 import { unpackStream } from '../../members/packaging/tar.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
-import { digestOf, lastDirCopySection, readLastDirCopy, sharedEntries, sharedPaths } from './contents.ts';
-import { ancestorsAfter, type CopyLineage, compareCopies, isSupersededBy } from './copy-lineage.ts';
 import type { LatestDirCopies, VerifiedDirCopy } from './pull.ts';
 import { mergeRemovedUsers, mergeRevocations } from './revocations.ts';
 import { mergeWithdrawals } from './withdrawals.ts';

@@ -3,6 +3,7 @@
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isFolder } from '#pki';
+import { isSameCopy, latestCopies } from '../../dir/copy-lineage.ts';
 import {
   ciphertextOf,
   type DirCopyHeader,
@@ -19,7 +20,6 @@ import type { SshTarget } from '../../members/runtime/ssh/ssh.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { withTemporaryFolder } from '../../util/resources.ts';
-import { isSameCopy, latestCopies } from './copy-lineage.ts';
 
 export interface VerifiedDirCopy {
   readonly header: DirCopyHeader;

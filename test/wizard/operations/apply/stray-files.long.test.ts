@@ -1,7 +1,7 @@
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { digestOf, sharedEntries } from '../../../../wizard/operations/sharing/contents.ts';
+import { digestOf, sharedEntries } from '../../../../wizard/members/packaging/dir-contents.ts';
 import { appliedCluster } from '../../../support/local-cluster.ts';
 
 const entriesBelow = (dir: string) => readdirSync(dir, { recursive: true, withFileTypes: true });

@@ -25,12 +25,11 @@ import { type HostFacts, type HostProbe, parseHostFacts } from './facts.ts';
 import type { Host, HostContext } from './host.ts';
 import { checkHost, hostWarnings, lacksAddress, startFactsOf } from './host-checks.ts';
 import { type DeployTarget, inspectHosts } from './inspection.ts';
-import { advanceLineage } from './lineage.ts';
 import { downloadData, inspectHostData, readExitReason } from './member-data.ts';
 import { refuseFlawedEtcdOnHosts } from './new-cluster.ts';
 import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.ts';
 import { recordChosenReleases, recordNodeVersion } from './programs.ts';
-import { writeHostRecord } from './record.ts';
+import { publishGeneration } from './publish.ts';
 import { describeReleaseChanges, type ReleaseChange } from './release-changes.ts';
 import { performSteps } from './steps.ts';
 import { checkTakeOver } from './take-over.ts';
@@ -214,23 +213,18 @@ export class HostDriver implements RolloutDriver {
     return checkStarts(this.#context, starts, running, prepares);
   }
 
-  /**
-   * Saves a new generation in DIR, and then records it on the hosts, before any of their files change. In this order,
-   * an interruption never leaves a host ahead of DIR.
-   */
   async begin(): Promise<void> {
-    const { plan, dir } = this.#context;
+    const { dir, isUrgent } = this.#context;
     await recordChosenReleases(
       dir,
       this.#targets.flatMap(({ programs }) => programs),
     );
-    const lineage = await advanceLineage(plan, dir);
-    const behind = this.#targets.filter(
-      ({ member, state, facts }) =>
-        (state.isInstalled || this.#probes.has(member.name)) &&
-        facts.installation?.record?.generation !== lineage.generations.at(-1),
-    );
-    await mapConcurrent(behind, ({ host }) => writeHostRecord(host, { plan, dir, lineage }));
+    const hosts = this.#targets
+      .filter(({ member, state }) => state.isInstalled || this.#probes.has(member.name))
+      .map(({ host, facts }) => ({ host, installation: facts.installation }));
+    const needsCopy = this.#request.isDeployment === true && isUrgent !== true;
+    const [failure] = await publishGeneration(this.#context, hosts, { needsCopy });
+    if (failure !== undefined) throw failure;
   }
 
   perform(steps: readonly HostStep[]): Promise<void> {

@@ -1,48 +1,15 @@
 // Checks which copy of DIR last deployed each host, and records DIR's current generation on the hosts. Unreachable
 // hosts are skipped.
 
-import { mapConcurrent } from '../../../util/concurrent.ts';
 import { isRefusedEdit, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { isBeforeWork } from '../../../util/errors/work.ts';
 import type { GuardOptions } from '../runtime.ts';
-import { asHostError, connectAll } from '../ssh/connect.ts';
-import { detectConflicts, type InspectedHost, throwConflicts, type WithConflict } from './conflicts.ts';
-import { Host, type HostContext } from './host.ts';
-import { parseInstallation } from './installation.ts';
-import { advanceLineage } from './lineage.ts';
-import { writeHostRecord } from './record.ts';
+import { throwConflicts } from './conflicts.ts';
+import { type IdentifiedHost, identifyHosts } from './identify.ts';
+import { publishGeneration } from './publish.ts';
+import type { CopyContext } from './stored-copies.ts';
 import type { DeploymentContext } from './tree.ts';
-
-export type IdentifiedHost = WithConflict<InspectedHost & { readonly host: Host }>;
-
-interface Identification {
-  readonly hosts: readonly IdentifiedHost[];
-  readonly unreachable: readonly WizardError[];
-}
-
-/**
- * Reads which member each reachable host has, and whether that conflicts with DIR.
- * @param mayAsk - Whether ssh and sudo may prompt.
- */
-export async function identifyHosts(
-  context: Omit<HostContext, 'report' | 'now'>,
-  mayAsk: boolean,
-): Promise<Identification> {
-  const all = context.plan.members.map((member) => new Host(context, member));
-  const failures = await connectAll(all, context.signal, mayAsk);
-  const identify = async (host: Host) => ({
-    host,
-    member: host.member,
-    installation: parseInstallation(await host.run('identify')),
-  });
-  const results = await mapConcurrent(all, async (host) => failures.get(host) ?? identify(host).catch(asHostError));
-  const reached = results.flatMap((result) => (result instanceof WizardError ? [] : [result]));
-  return {
-    hosts: await detectConflicts(reached, context),
-    unreachable: results.filter((result) => result instanceof WizardError),
-  };
-}
 
 /**
  * Records DIR's current generation on the installed hosts that lack it.
@@ -50,22 +17,14 @@ export async function identifyHosts(
  */
 export async function recordGeneration(
   hosts: readonly IdentifiedHost[],
-  { plan, dir }: Omit<DeploymentContext, 'layout'>,
+  context: CopyContext & Pick<GuardOptions, 'isUrgent'>,
 ): Promise<readonly WizardError[]> {
   const installed = hosts.filter(
     ({ member, installation }) =>
       installation?.state === 'installed' &&
-      plan.members.some(({ name, host }) => name === member.name && host === member.host),
+      context.plan.members.some(({ name, host }) => name === member.name && host === member.host),
   );
-  if (installed.length === 0) return [];
-  const lineage = await advanceLineage(plan, dir);
-  const behind = installed.filter(
-    ({ installation }) => installation?.record?.generation !== lineage.generations.at(-1),
-  );
-  const failures = await mapConcurrent(behind, ({ host }) =>
-    writeHostRecord(host, { plan, dir, lineage }).catch(asHostError),
-  );
-  return failures.filter((failure) => failure !== undefined);
+  return installed.length === 0 ? [] : publishGeneration(context, installed, { needsCopy: context.isUrgent !== true });
 }
 
 const unconfirmedError = (what: string, failure: WizardError): WizardError =>
@@ -109,7 +68,7 @@ export async function withHostsChecked<Result>(
     // edits that were rejected or not confirmed must not make other copies outdated.
     const plan = signal.aborted || wasRefused ? undefined : await options.readPlan();
     const failures =
-      plan === undefined ? [] : await recordGeneration(own, { plan, dir }).catch((error: Error) => [error]);
+      plan === undefined ? [] : await recordGeneration(own, { ...options, plan }).catch((error: Error) => [error]);
     for (const { message } of failures) warn(`the change was not recorded on a host: ${message}`);
   }
 }

@@ -12,7 +12,9 @@ import { type HostFacts, parseHostFacts } from './facts.ts';
 import type { DeploymentContext, FileContents } from './tree.ts';
 
 /** The context of operations on hosts, which must run within `withSshPool`. */
-export interface HostContext extends DeploymentContext, Pick<Session, 'signal' | 'report' | 'confirmRisk' | 'now'> {}
+export interface HostContext
+  extends DeploymentContext,
+    Pick<Session, 'signal' | 'report' | 'confirmRisk' | 'now' | 'isUrgent'> {}
 
 /** The actions that `run_action` in templates/host/ssh-actions.sh accepts. */
 type ScriptAction =
@@ -46,6 +48,7 @@ type ScriptAction =
   | 'end_lease'
   | 'copy_header'
   | 'store_copy'
+  | 'start_upkeep'
   | 'set_new_cluster'
   | 'start'
   | 'restart'

@@ -2,7 +2,6 @@ import { hostname } from 'node:os';
 import { currentUsername } from '#pki';
 import { knownAuthorities } from '../../../dir/authority-history.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
-import type { Host } from './host.ts';
 import { authorityDigest } from './installation.ts';
 import type { DirLineage } from './lineage.ts';
 
@@ -36,13 +35,4 @@ export async function renderHostRecord(
     'end',
   ];
   return `${lines.join('\n')}\n`;
-}
-
-/**
- * Records DIR's generation on a host.
- * @throws {@link WizardError} `host-failed` if that fails, for example because another copy of DIR has changed the host
- *   since it was inspected.
- */
-export async function writeHostRecord(host: Host, options: RecordOptions): Promise<void> {
-  await host.run('record', [], [Buffer.from(await renderHostRecord(host.member, options))]);
 }

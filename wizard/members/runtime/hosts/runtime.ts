@@ -83,6 +83,10 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     return new HostDriver({ ...session, plan, layout }, request);
   },
   openSharedHosts: async (session) => (await import('./shared-dir.ts')).sharedHosts({ ...session, plan, layout }),
+  async storeCopyAhead({ dir, signal }) {
+    if (await isDeployed(dir))
+      await (await import('./stored-copies.ts')).tryStoreCopyOnHosts({ dir, signal, plan, layout });
+  },
   async openHostDisks(session) {
     if (!(await isDeployed(session.dir))) return undefined;
     return (await import('./disks.ts')).hostDisks({ ...session, plan, layout });

@@ -1,17 +1,15 @@
 // Coordinates several administrators of one cluster, with a lease and a copy of DIR on its hosts.
 
 import { randomUUID } from 'node:crypto';
-import { type DirCopyHeader, parseDirCopyHeader } from '../../../dir/dir-copy.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { escapeInvisible } from '../../../util/format.ts';
 import { again, poll } from '../../../util/poll.ts';
-import { toArchive } from '../../packaging/release.ts';
 import type { SharedHosts } from '../runtime.ts';
-import { asHostError, connectAll } from '../ssh/connect.ts';
-import { identifyHosts } from './generations.ts';
-import { Host, type HostContext } from './host.ts';
+import { asHostError } from '../ssh/connect.ts';
+import type { Host, HostContext } from './host.ts';
+import { hostCopyStore, reachableHosts } from './stored-copies.ts';
 
 const leaseSeconds = 60;
 /**
@@ -25,20 +23,12 @@ const pollMs = 1000;
  * `withSshPool`.
  */
 export function sharedHosts(context: HostContext): SharedHosts {
-  const { plan, signal, report } = context;
-  /** Returns the reachable hosts in name order. Taking leases in a fixed order keeps two commands from deadlocking. */
-  async function reachable(own = signal): Promise<readonly Host[]> {
-    const all = plan.members
-      .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-      .map((member) => new Host({ ...context, signal: own }, member));
-    const failures = await connectAll(all, signal, false);
-    return all.filter((host) => !failures.has(host));
-  }
+  const { signal, report } = context;
 
   async function withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result> {
     const id = randomUUID();
     // Use a new signal: the lease must also be released after cancellation.
-    const hosts = await reachable(new AbortController().signal);
+    const hosts = await reachableHosts(context, new AbortController().signal);
     const take = async (host: Host): Promise<string | undefined> => {
       const answer = await host.run('lease', [id, String(leaseSeconds), who]).catch(asHostError);
       return typeof answer === 'string' ? /^held (.*)/.exec(answer)?.[1] : undefined;
@@ -75,25 +65,10 @@ export function sharedHosts(context: HostContext): SharedHosts {
 
   return {
     withLease,
-    async readHeaders() {
-      const answers = await mapConcurrent(await reachable(), async (host) => {
-        const text = await host.run('copy_header').catch(asHostError);
-        const header: DirCopyHeader | undefined =
-          typeof text === 'string' ? parseDirCopyHeader(Buffer.from(text)) : undefined;
-        return [host.member.name, header] as const;
-      });
-      return new Map(answers);
-    },
-    async storeCopy(copy, names) {
-      const { hosts } = await identifyHosts(context, false);
-      const own = hosts.filter(
-        ({ member, installation, conflict }) =>
-          names.includes(member.name) && installation?.state === 'installed' && conflict === undefined,
-      );
-      const results = await mapConcurrent(own, ({ host }) =>
-        host.send('store_copy', toArchive(copy)).catch(asHostError),
-      );
-      return results.filter((result) => result !== undefined);
+    ...hostCopyStore(context),
+    async forwardCopy(names) {
+      const hosts = (await reachableHosts(context)).filter(({ member }) => names.includes(member.name));
+      await mapConcurrent(hosts, (host) => host.run('start_upkeep').catch(asHostError));
     },
   };
 }

@@ -1,13 +1,13 @@
 import { resolve } from 'node:path';
 import { ensureFolder } from '#pki';
 import { updateBundles } from '../../../artifacts/bundles.ts';
+import { isSupersededBy } from '../../../dir/copy-lineage.ts';
 import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../../dir/dir-copy.ts';
 import { protectFromGit } from '../../../dir/gitignore.ts';
 import { withLock } from '../../../dir/lock.ts';
 import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.ts';
+import { readLastDirCopy } from '../../../members/packaging/dir-contents.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
-import { readLastDirCopy } from '../../../operations/sharing/contents.ts';
-import { isSupersededBy } from '../../../operations/sharing/copy-lineage.ts';
 import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../../operations/sharing/install.ts';
 import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../../operations/sharing/pull.ts';
 import { sshArgumentSchema } from '../../../plan/operation-schema.ts';

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { listFolder } from '#pki';
 import { readRecord } from '../../dir/applied-plan.ts';
+import { type CopyLineage, copyId } from '../../dir/copy-lineage.ts';
 import { generatedPaths } from '../../dir/gitignore.ts';
 import * as layout from '../../dir/layout.ts';
 import { StateSection } from '../../dir/state.ts';
-import { privateEntries, readEntryContent, type TarEntry } from '../../members/packaging/tar.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { type CopyLineage, copyId } from './copy-lineage.ts';
+import { privateEntries, readEntryContent, type TarEntry } from './tar.ts';
 
 const localOnly: readonly string[] = [
   layout.runFolder,
@@ -32,18 +32,19 @@ export const sharedPaths: readonly string[] = [
   layout.stateFile,
 ];
 
+const lastDirCopySchema = z.object({
+  sequence: z.int(),
+  digest: z.string(),
+  ancestors: z.array(z.string()).exactOptional(),
+  recipients: z.array(z.string()).exactOptional(),
+});
+
+export type LastDirCopy = z.infer<typeof lastDirCopySchema>;
+
 /**
  * Records the copy that DIR last stored or pulled. An empty digest means that DIR supersedes the copies on the hosts.
  */
-export const lastDirCopySection = new StateSection(
-  'dirCopy',
-  z.object({
-    sequence: z.int(),
-    digest: z.string(),
-    ancestors: z.array(z.string()).exactOptional(),
-    recipients: z.array(z.string()).exactOptional(),
-  }),
-);
+export const lastDirCopySection = new StateSection('dirCopy', lastDirCopySchema);
 
 export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { readonly digest: string }) | undefined> {
   const last = await lastDirCopySection.read(dir);
