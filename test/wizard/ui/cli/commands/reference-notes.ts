@@ -24,7 +24,7 @@ An argument that looks like a subcommand, as \`list\` does in \`invite list\`, n
 | \`--debug\` | prints every remote command and request, without secrets |
 | \`--no-color\` | no colours; \`NO_COLOR\` does the same |
 | \`--ca-passphrase-fd N\` | reads the [passphrase](#passphrases) of the CA key from this file descriptor |
-| \`--json\` | the result as JSON; every command takes it except ${withoutJson.map((name) => `\`${name}\``).join(', ')} |
+| \`--json\` | the result as [JSON](json.md); every command takes it except ${withoutJson.map((name) => `\`${name}\``).join(', ')} |
 | \`-y, --yes\` | asks nothing; every command takes it |
 
 Results go to stdout, messages to stderr. At a terminal, reports such as \`status\` summarize what is fine, and omit columns that do not fit. With \`--verbose\`, or in a pipe, they are complete.
