@@ -126,7 +126,7 @@ inBrowser("a name leads to that user's history, and a role to its holders", asyn
   await page.goto(`${scene.url}/people/roles`);
   await page
     .getByRole('row', { name: /^writer / })
-    .getByRole('link')
+    .getByRole('link', { name: /^\d+ users?$/ })
     .click();
   await heading(page, 'with the role writer');
   t.deepEqual(await page.getByRole('rowheader', { name: /^(ted|writer)/ }).allTextContents(), ['ted']);
