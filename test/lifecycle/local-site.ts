@@ -114,7 +114,7 @@ export class LocalSite implements Site {
   }
 
   async logs(): Promise<string> {
-    const logs = [...(await readTree(join(this.#dir, 'run')))].filter(([path]) => path.endsWith('.log'));
+    const logs = [...(await readTree(join(this.#dir, 'run')))].filter(([path]) => /\.(log|out)$/.test(path));
     return logs.map(([path, log]) => `${path}:\n${log.toString().split('\n').slice(-12).join('\n')}`).join('\n');
   }
 

@@ -17,5 +17,9 @@ export const foundSequences: Readonly<Record<string, string>> = {
   'a reset replaces a password that is newer than the certificates':
     'included 1: revoke-cert ann key-compromise; reset ann',
   'a killed recovery starts no member with withdrawn access':
-    'etcd 1: down; edit-right blue read:b; apply-stopped; recover kill@5',
+    'etcd 1: down; edit-right blue read:b; apply-stopped; recover kill@6',
+  'a watch ends at its date after a command was killed as it started the member':
+    'etcd 1 watches: remove ann no-restart; remove ann kill@13; wait',
+  'a role that is granted again while stopped survives a restore':
+    'included 1: revoke ann red; edit-grant ann red 1h; down; apply-stopped; restore',
 };

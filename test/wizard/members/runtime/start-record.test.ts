@@ -1,7 +1,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
-import { recordStart, unloadedChangeScopes } from '../../../../wizard/members/runtime/local/start-record.ts';
+import {
+  nextProcess,
+  recordStart,
+  unloadedChangeScopes,
+} from '../../../../wizard/members/runtime/local/start-record.ts';
 import { defaultPlan, type Member } from '../../../../wizard/plan/plan.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 
@@ -13,6 +17,8 @@ test('a member needs a restart unless the start record is of its process', async
   const variables = { ETCD_NAME: 'm1' };
   const scopesOf = (pid: number) => unloadedChangeScopes(defaultPlan, member, dir, pid, variables);
   t.deepEqual(await scopesOf(process.pid), ['settings']);
+  await recordStart(dir, 'm1', nextProcess, variables);
+  t.deepEqual(await scopesOf(process.pid), []);
   await recordStart(dir, 'm1', process.pid, variables);
   t.deepEqual(await scopesOf(process.pid), []);
   t.deepEqual(await scopesOf(process.ppid), ['settings']);

@@ -26,7 +26,7 @@ import { stopEndDateProcess } from './end-date-process.ts';
 import { hiddenLaunch } from './hidden.ts';
 import { readLaunch, recordLaunch } from './last-launch.ts';
 import { logPath, readExitReason } from './member-log.ts';
-import { recordStart } from './start-record.ts';
+import { nextProcess, recordStart } from './start-record.ts';
 
 /** A member process that this process started, and which outlives it unless stopped. */
 export interface StartedMember {
@@ -49,6 +49,7 @@ export async function startMember(dir: string, name: string, command: LaunchComm
   });
   const { size: logFrom } = await log.stat();
   await recordLaunch(dir, name, command, logFrom);
+  await recordStart(dir, name, nextProcess, command.environment);
   // The member runs as the owner of DIR, whose files it reads and writes.
   if (owner !== undefined) await chownTree(owner);
   await recordStarting(dir, name);

@@ -27,6 +27,9 @@ async function digestsOf(variables: Variables): Promise<readonly [settings: stri
   return [hash('sha256', JSON.stringify(settings.sort())), hash('sha256', ca ?? '')];
 }
 
+/** Stands for the process that is about to start, so that a command that is killed before it has the pid loses nothing. */
+export const nextProcess = 0;
+
 export const recordStart = async (dir: string, name: string, pid: number, variables: Variables): Promise<void> =>
   replaceFile(recordPath(dir, name), `${[pid, ...(await digestsOf(variables))].join(' ')}\n`, privateMode);
 
@@ -53,7 +56,7 @@ export async function unloadedChangeScopes(
 ): Promise<readonly ChangeScope[]> {
   const [recordedPid, ...recorded] = (await readTextIfPresent(recordPath(dir, member.name)))?.trim().split(' ') ?? [];
   // Without a record of this process, nothing shows what it has loaded.
-  if (Number(recordedPid) !== pid) return ['settings'];
+  if (recordedPid !== String(pid) && recordedPid !== String(nextProcess)) return ['settings'];
   const [settings, ca] = await digestsOf(variables);
   const scopes: ChangeScope[] = recorded[0] === settings ? [] : ['settings'];
   return recorded[1] === ca || engineFor(plan).reloadsCa ? scopes : [...scopes, 'certificates'];
