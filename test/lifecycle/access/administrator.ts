@@ -6,6 +6,7 @@ import type * as Library from '../../../wizard/index.ts';
 import type * as Commands from '../../support/quorate.ts';
 import type { Args } from '../operations/operation.ts';
 import { execute, type Output } from '../processes.ts';
+import { userNames } from './model.ts';
 
 export interface Build {
   readonly commands: typeof Commands;
@@ -24,7 +25,13 @@ const killHook = new URL('../kill-hook.ts', import.meta.url).href;
 /** The library's errors that stand for the exit code 2. */
 const stepsRemain: readonly unknown[] = ['connections-open', 'steps-remain'];
 /** Every change of access is in one of these files before it is anywhere else. */
-const recordFiles = ['quorate.yaml', 'applied.yaml', 'history.jsonl', 'pki/ca.crl.der'];
+const recordFiles = [
+  'quorate.yaml',
+  'applied.yaml',
+  'history.jsonl',
+  'pki/ca.crl.der',
+  ...userNames.map((user) => `users/${user}/${user}.password`),
+];
 
 export class Administrator {
   readonly transcript: string[] = [];
