@@ -1,10 +1,10 @@
 import type { EtcdClient } from '#cluster';
 import type { Workspace } from '../members/workspace.ts';
-import { bootstrapUsersAndRoles } from './bootstrap.ts';
+import { type BootstrapOptions, bootstrapUsersAndRoles } from './bootstrap.ts';
 import { canEnableAuth, isEnablingAuth, settleAuth } from './enable-auth.ts';
 import { ensureIdentity } from './identity.ts';
 
-interface AtStartOptions {
+interface AtStartOptions extends Pick<BootstrapOptions, 'onlyWithdraws'> {
   /** Whether to apply changes to users and roles in any case. Otherwise that is done only to enable auth. */
   readonly appliesAccess?: boolean;
 }
@@ -13,7 +13,7 @@ interface AtStartOptions {
 export async function applyAccessAtStart(
   client: EtcdClient,
   workspace: Workspace,
-  { appliesAccess = false }: AtStartOptions = {},
+  { appliesAccess = false, onlyWithdraws }: AtStartOptions = {},
 ): Promise<void> {
   const { report } = workspace;
   await settleAuth(client, workspace);
@@ -22,6 +22,7 @@ export async function applyAccessAtStart(
   report.progress(`applying users and roles${enablesAuth ? ', enabling auth' : ''}`);
   await bootstrapUsersAndRoles(client, workspace, {
     enablesAuth: enablesAuth ? 'if-safe' : 'never',
+    onlyWithdraws,
     announce: report.say,
   });
 }

@@ -24,6 +24,8 @@ export interface BootstrapOptions {
   readonly enablesAuth?: 'if-safe' | 'confirmed' | 'never';
   /** `AccessFilter` describes the levels. The default is `update`. */
   readonly level?: 'update' | 'exact' | 'prune' | undefined;
+  /** Whether to leave out what the plan would add. Auth is never enabled without that. */
+  readonly onlyWithdraws?: boolean | undefined;
   /** Supplies the passwords of new users, instead of their kits. */
   readonly passwordsOf?: AccessSite['passwordsOf'];
   /**
@@ -72,10 +74,11 @@ export async function bootstrapUsersAndRoles(
   const { enabled } = await auth.status({ signal });
   const startsAuth =
     !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
+  const onlyWithdraws = options.onlyWithdraws && !startsAuth;
   const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)) };
   const ofDir = await openWritingSite(client, workspace, { override, recordsEndDates: true });
   const site = { ...ofDir, ...(passwordsOf && { passwordsOf }) };
-  const update = withRoleRemovals(await planAccessUpdate(site, { level }));
+  const update = withRoleRemovals(await planAccessUpdate(site, { level, onlyWithdraws }));
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
   const { facts } = await applyAccessUpdate(site, update, {
     async onStart() {

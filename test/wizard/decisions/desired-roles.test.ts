@@ -25,6 +25,7 @@ const widened = { storedRoles: { ops: 'read /ops/, read /x/' } };
 const lacksBoth = { storedRoles: { team: null, ops: null } };
 const team = 'team: readwrite /a/, read /b/';
 const update = { level: 'update' } as const;
+const withdrawal = { ...update, onlyWithdraws: true };
 
 const rows: Readonly<Record<string, readonly [Situation, AccessFilter, string]>> = {
   'an update revokes a permission that has left the plan': [
@@ -41,6 +42,12 @@ const rows: Readonly<Record<string, readonly [Situation, AccessFilter, string]>>
     'old: deleted',
   ],
   "the role root keeps the store's permissions": [{ storedRoles: { root: 'read /x/' } }, { level: 'prune' }, ''],
+  'a withdrawal creates no role': [lacksBoth, withdrawal, ''],
+  'it gives back no permission, and revokes one that has left the plan': [
+    { storedRoles: { team: 'read /a/, read /x/, read /y/' }, declared: { team: 'read /x/' } },
+    withdrawal,
+    'team: read /a/, read /y/',
+  ],
   'the level decisions creates no role': [lacksBoth, { level: 'decisions' }, ''],
   'a selected user gets their missing roles': [lacksBoth, { level: 'add', users: ['ann', 'kim'] }, team],
   'or only the selected ones': [lacksBoth, { level: 'add', users: ['ann'], roles: ['ops'] }, 'ops: read /ops/'],

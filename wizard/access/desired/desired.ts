@@ -176,7 +176,7 @@ function isGiven(user: ResolvedUser, role: string, { facts, filter }: Context): 
   if (filter.level === 'add' && isSelected(user, role, filter)) return true;
   if (user.claim?.owner === 'sign-in' && user.isBehind && !facts.isLogCurrent) return false;
   if (isCatchingUp(user, facts)) return true;
-  if (!user.isKnown || !isSelected(user, role, filter)) return false;
+  if (!user.isKnown || filter.onlyWithdraws || !isSelected(user, role, filter)) return false;
   return isExact(filter) || (filter.level === 'update' && !isOfPortal(user));
 }
 
@@ -189,7 +189,8 @@ const isCatchingUp = ({ name, isBehind }: ResolvedUser, { store, records }: Acce
   isBehind && (records?.has(name) === true || !store.users.has(name));
 
 function isCreatedWithoutRoles({ claim, isKnown, isBehind }: ResolvedUser, { filter }: Context): boolean {
-  return claim?.owner === 'plan' ? isKnown && filter.level !== 'decisions' : claim?.owner === 'request' && isBehind;
+  if (claim?.owner === 'plan') return isKnown && filter.level !== 'decisions' && !filter.onlyWithdraws;
+  return claim?.owner === 'request' && isBehind;
 }
 
 /**

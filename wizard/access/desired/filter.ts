@@ -10,6 +10,8 @@ export interface AccessFilter {
    * - `prune`: like `exact`, and deletes the users and roles that neither the plan nor the portal manages.
    */
   readonly level: 'decisions' | 'add' | 'update' | 'exact' | 'prune';
+  /** Leaves out what `level` would add from the plan: users, roles, grants and permissions. */
+  readonly onlyWithdraws?: boolean | undefined;
   /** Changes only these users. */
   readonly users?: readonly string[] | undefined;
   /** Applies `level` only to these roles of the selected users. */

@@ -17,6 +17,7 @@ import { asStale, isFromAccessRequest, type PortalUser } from '../records/people
 import type { UsersAndRoles } from '../users-and-roles.ts';
 import { desiredAccess, existsAmong } from './desired.ts';
 import { type AccessFacts, byName, type PlanFacts, type Removal, type SiteFacts } from './facts.ts';
+import { commonPermissions } from './roles.ts';
 import { hasEnded, isAfterRemoval, isOfPortal, type ResolvedUser, resolveUser } from './user.ts';
 
 /** The access in a snapshot, in a running cluster, or in restored data. */
@@ -173,9 +174,6 @@ export function correctedAccess(facts: RestoreFacts, snapshot: AccessCopy): Rest
   };
 }
 
-const covers = (all: readonly Permission[], one: Permission): boolean =>
-  coversPermissions(toEffectivePermissions(all), toEffectivePermissions([one]));
-
 /** Returns the roles of `wanted`, without the roles and permissions that have left the store behind Quorate's back. */
 function rolesStillThere(facts: RestoreFacts, stopped: AccessCopy, wanted: AccessCopy): AccessCopy['roles'] {
   const roles = [...wanted.roles].flatMap(([role, permissions]) => {
@@ -184,10 +182,7 @@ function rolesStillThere(facts: RestoreFacts, stopped: AccessCopy, wanted: Acces
     if (held === undefined && logged !== undefined) return [];
     const isNew = (each: Permission): boolean =>
       logged === undefined ? held === undefined : !coversPermissions(logged, toEffectivePermissions([each]));
-    const kept = [
-      ...(held ?? []).filter((each) => covers(permissions, each)),
-      ...permissions.filter((each) => covers(held ?? [], each) || isNew(each)),
-    ];
+    const kept = [...commonPermissions(permissions, held ?? []), ...permissions.filter(isNew)];
     return [[role, mergePermissionsByRange(kept)] as const];
   });
   return new Map(roles);

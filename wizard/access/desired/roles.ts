@@ -1,6 +1,11 @@
 // Decides which roles the store should have, and with which permissions. The functions are pure.
 
-import { coversPermissions, type Permission, toEffectivePermissions } from '../../members/client/permissions.ts';
+import {
+  coversPermissions,
+  mergePermissionsByRange,
+  type Permission,
+  toEffectivePermissions,
+} from '../../members/client/permissions.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
 import type { NewAccessEvent } from '../history/events.ts';
 import type { AccessFacts } from './facts.ts';
@@ -12,11 +17,16 @@ function grantedDirectly(live: readonly Permission[], everDeclared: readonly Per
   const planned = new Map(everDeclared.map((permission) => [rangeOf(permission), permission]));
   return live.filter((permission) => {
     const once = planned.get(rangeOf(permission));
-    return (
-      once === undefined || !coversPermissions(toEffectivePermissions([once]), toEffectivePermissions([permission]))
-    );
+    return once === undefined || !covers([once], permission);
   });
 }
+
+const covers = (all: readonly Permission[], one: Permission): boolean =>
+  coversPermissions(toEffectivePermissions(all), toEffectivePermissions([one]));
+
+/** Returns the permissions of either list that the other one covers. */
+export const commonPermissions = (a: readonly Permission[], b: readonly Permission[]): readonly Permission[] =>
+  mergePermissionsByRange([...b.filter((each) => covers(a, each)), ...a.filter((each) => covers(b, each))]);
 
 /** Returns the roles that must be created, if they are missing, when the filter grants access to specific users. */
 export function rolesOfNamedUsers(
@@ -42,7 +52,9 @@ export function desiredRoles(facts: AccessFacts, filter: AccessFilter): Map<stri
   for (const name of facts.formerRoles ?? []) roles.delete(name);
   for (const [name, declared] of plan.roles) {
     const direct = level === 'update' ? grantedDirectly(liveOf(name), plan.everDeclared?.roles.get(name) ?? []) : [];
-    roles.set(name, [...declared, ...direct]);
+    const wanted = [...declared, ...direct];
+    if (!filter.onlyWithdraws) roles.set(name, wanted);
+    else if (roles.has(name)) roles.set(name, commonPermissions(wanted, liveOf(name)));
   }
   return roles.set(rootUserAndRole, liveOf(rootUserAndRole));
 }

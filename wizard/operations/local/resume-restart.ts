@@ -13,7 +13,7 @@ export async function resumeRestart(workspace: Workspace): Promise<void> {
     { members, scopes: new Set(['certificates']) },
     {
       async review({ phases }) {
-        if (phases.flat().some(startsMember)) await withdrawBeforeStart(workspace, stopped);
+        if (phases.flat().some(startsMember)) await withdrawBeforeStart(workspace, stopped, { onlyWithdraws: true });
       },
     },
   );

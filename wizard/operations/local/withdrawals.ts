@@ -66,22 +66,27 @@ async function mayHaveEndedAccess(workspace: Workspace): Promise<boolean> {
   return (await readTextIfPresent(recordPath(dir))) !== (await fingerprintAccess(workspace, now()));
 }
 
-type WaitOptions = Pick<UpOptions, 'begins'> & { readonly faults?: readonly MemberFault[] };
+interface StartOptions extends Pick<UpOptions, 'begins'> {
+  readonly faults?: readonly MemberFault[];
+  /** For a restart, which must not give back what was revoked with etcdctl. */
+  readonly onlyWithdraws?: boolean;
+}
 
-async function startAndApply(workspace: Workspace, members: readonly Member[], options: WaitOptions): Promise<void> {
+async function startAndApply(workspace: Workspace, members: readonly Member[], options: StartOptions): Promise<void> {
   const { plan, now } = workspace;
+  const { onlyWithdraws } = options;
   const since = now();
   const driver = await startMembers(workspace, members);
   const absent = plan.members.filter(({ name }) => !driver.started.has(name));
   const { faults = absent.map(({ name }) => ({ name, why: 'it is stopped', next: command('up') })) } = options;
   await waitUntilReady({ ...workspace, ...options }, [...driver.started.values()], faults, (client) =>
-    applyAccessAtStart(client, workspace, { appliesAccess: true }),
+    applyAccessAtStart(client, workspace, { appliesAccess: true, onlyWithdraws }),
   );
   // Otherwise the next start would take the withdrawn access from the record, if the rest of this apply fails.
   await recordApplied(workspace, [['access']]);
   const result = await reconcileUsers(workspace);
   await reportReconciled(workspace, result);
-  if (result.reached) await recordAccessInStore(workspace, since);
+  if (result.reached && !onlyWithdraws) await recordAccessInStore(workspace, since);
 }
 
 async function startMembers(workspace: Workspace, members: readonly Member[]): Promise<LocalDriver> {
@@ -117,7 +122,7 @@ function unlessAlarm(error: unknown): void {
 export async function withdrawBeforeStart(
   workspace: Workspace,
   starting: readonly string[],
-  options: WaitOptions = {},
+  options: StartOptions = {},
 ): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
   if (runtime.driver.control !== 'processes') return;

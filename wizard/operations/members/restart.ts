@@ -115,7 +115,7 @@ export async function restartInTurn(
     refuseUnseenOutage(rollout);
     announcePause(workspace, rollout.observed);
     if (rollout.minorChange !== undefined) await reviewChange(rollout.minorChange);
-    await withdrawBeforeStart(workspace, startedBy(rollout));
+    await withdrawBeforeStart(workspace, startedBy(rollout), { onlyWithdraws: true });
   };
   const request = { members, scopes: new Set([scope]), restart: scope, startsStopped: true, allowsDowngrade: true };
   return startedBy(await rollOut(workspace, request, { review }));
