@@ -10,7 +10,7 @@ import {
   isValid,
   type Model,
   outsider,
-  type Plan,
+  plansWithRole,
   removeUser,
   roleNames,
   undoChangesByHand,
@@ -32,10 +32,6 @@ const roleLine =
     ...['role', verb, nameIn(model.applied, role)],
     ...rightOptions(list?.split('+') ?? []),
   ];
-
-/** To a command, a role that a pending edit has renamed is another one. */
-const plansWithRole = ({ applied, edited }: Model, role: string): readonly Plan[] =>
-  applied.renamed.has(role) === edited.renamed.has(role) ? [applied, edited] : [applied];
 
 const roleCommands = {
   'role-add': {

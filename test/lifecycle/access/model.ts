@@ -137,6 +137,10 @@ export function endSecrets(
 /** A command makes its change in the applied plan and in the file. */
 export const bothPlans = ({ applied, edited }: Model): readonly Plan[] => [applied, edited];
 
+/** To a command, a role that a pending edit has renamed is another one. */
+export const plansWithRole = ({ applied, edited }: Model, role: string): readonly Plan[] =>
+  applied.renamed.has(role) === edited.renamed.has(role) ? [applied, edited] : [applied];
+
 /** A pending edit of the same role outlasts a grant, unless it only adds the role, without a date. */
 export function grantRole({ applied, edited, byHand }: Model, user: string, role: string, until: number): void {
   const [recorded, written] = [applied.users.get(user), edited.users.get(user)];
@@ -147,7 +151,7 @@ export function grantRole({ applied, edited, byHand }: Model, user: string, role
 }
 
 export function revokeRole(model: Model, user: string, role: string): void {
-  for (const { users } of bothPlans(model)) users.get(user)?.delete(role);
+  for (const { users } of plansWithRole(model, role)) users.get(user)?.delete(role);
   model.byHand.get(user)?.delete(role);
 }
 
