@@ -22,6 +22,8 @@ export const foundSequences: Readonly<Record<string, string>> = {
     'etcd 1 watches: remove ann no-restart; remove ann kill@13; wait',
   'a killed restart gives back no role that was revoked with etcdctl':
     'etcd 1: grant bob red -; hand-revoke bob blue; restart kill@4',
+  'a killed approval is finished when it is repeated':
+    'included 1 portal: sign-in read:c; approve-role write:c 1h kill@6',
   'a role that is granted again while stopped survives a restore':
     'included 1: revoke ann red; edit-grant ann red 1h; down; apply-stopped; restore',
 };

@@ -30,6 +30,7 @@ export class PortalUsers {
   readonly #world: Surroundings;
   readonly #invitations: Invitation[] = [];
   readonly #kits: (Secret & { readonly folder: string })[] = [];
+  #requestedIn: number | undefined;
 
   constructor(world: Surroundings) {
     this.#world = world;
@@ -53,8 +54,10 @@ export class PortalUsers {
       throw new Violation('access', `${employee} can't join`, employee);
   }
 
-  /** A request that is still waiting, as after a killed approval, makes this one fail. */
+  /** A step sends one request, also if its approval is run again. */
   async requestRole(role: string, until: string): Promise<void> {
+    if (this.#requestedIn === this.#world.model.step) return;
+    this.#requestedIn = this.#world.model.step;
     const { folder = '' } = this.#kits.findLast(({ user }) => user === employee) ?? {};
     await this.#world.administrator.run([
       'user',

@@ -3,19 +3,27 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { shortFingerprint } from '#pki';
 import { describeDifference, warnOfNewEndDates } from '../../../../access/difference.ts';
+import type { AccessHistory } from '../../../../access/history/events.ts';
 import { probeMembers } from '../../../../access/probes/members.ts';
 import { userRolesProbe } from '../../../../access/probes/users.ts';
 import { verificationsJson } from '../../../../access/probes/verification.ts';
 import { pendingInvitations, withApprovalContext } from '../../../../access/records/administration.ts';
+import type { ApprovalContext } from '../../../../access/records/decisions.ts';
 import { describeProof, type InvitationWithId } from '../../../../access/records/invitations.ts';
-import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { synchronizePortal, withPortalRecords } from '../../../../access/records/synchronize.ts';
 import { describeRole } from '../../../../access/resulting.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { observeUserAccess, watchAccess } from '../../../../operations/credentials/observe.ts';
 import { requireRole } from '../../../../operations/users/refusals.ts';
 import { type Plan, rootUserAndRole } from '../../../../plan/plan.ts';
-import { toHistoryExpiry } from '../../../../plan/until.ts';
-import { approveInvitation, outlastWarning, withdrawInvitation } from '../../../../portal/decisions.ts';
+import { endsBefore, toHistoryExpiry, toPlanExpiry } from '../../../../plan/until.ts';
+import {
+  approveInvitation,
+  completeApproval,
+  findInterruptedApproval,
+  outlastWarning,
+  withdrawInvitation,
+} from '../../../../portal/decisions.ts';
 import { WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
@@ -33,6 +41,7 @@ async function readPending({ dir, now }: Context, plan: Plan) {
   return {
     pending: pendingInvitations(view, now()),
     devices: view.devices,
+    history: view.history,
     desk: { revocations: view.revocations, now: now() },
   };
 }
@@ -128,6 +137,46 @@ async function reviewRequest(
   return request.until;
 }
 
+/** Reviews and confirms the request that waits. */
+async function decideApproval(
+  context: Context,
+  plan: Plan,
+  given: Options<'user approve'>,
+  waiting: InvitationWithId,
+): Promise<Approval> {
+  const role = parseApprovedRole(plan, given, waiting, parseUntilOption(given, context) !== undefined);
+  const roles = rolesAfterApproval(plan, waiting, role);
+  const publicKey = waiting.key === undefined ? undefined : createPublicKey(waiting.key);
+  const until = await reviewRequest(context, plan, waiting, given);
+  const terms = { offered: plan.portal?.requests?.roles ?? [], role, until: until && toHistoryExpiry(until) };
+  const approval: Approval = { waiting, roles, until, publicKey, write: (at) => approveInvitation(at, waiting, terms) };
+  await confirmApproval(context, given, approval);
+  return approval;
+}
+
+/** Returns the approval that an interrupted command has recorded, unless it gives more than this one asks for. */
+async function resumeApproval(
+  context: Context,
+  plan: Plan,
+  given: Options<'user approve'>,
+  history: AccessHistory,
+): Promise<Approval | undefined> {
+  const stored = await withPortalRecords(plan, context.dir, (records) => records.invitations());
+  const found = findInterruptedApproval(stored, history, { name: given.file, now: context.now() });
+  if (found === undefined) return undefined;
+  const { waiting, grant } = found;
+  const until = parseUntilOption(given, context);
+  const role = parseApprovedRole(plan, given, waiting, until !== undefined) ?? grant.role;
+  if (role !== grant.role || endsBefore(until, grant.until)) return undefined;
+  return {
+    waiting,
+    roles: [role],
+    until: grant.until && toPlanExpiry(grant.until),
+    publicKey: waiting.key === undefined ? undefined : createPublicKey(waiting.key),
+    write: (at) => completeApproval(at, waiting, role),
+  };
+}
+
 /** Runs `quorate user approve` for an access request, or for the key of a user who was invited with `--approve`. */
 export async function approvePendingRequest(
   context: Context,
@@ -136,25 +185,16 @@ export async function approvePendingRequest(
 ): Promise<CommandResult> {
   const { terminal, dir } = context;
   const name = given.file;
-  const hasEndDate = parseUntilOption(given, context) !== undefined;
-  const { pending, desk } = await readPending(context, plan);
-  const waiting = waitingOf(pending, name);
-  const role = parseApprovedRole(plan, given, waiting, hasEndDate);
-  const roles = rolesAfterApproval(plan, waiting, role);
-  const publicKey = waiting.key === undefined ? undefined : createPublicKey(waiting.key);
-  const until = await reviewRequest(context, plan, waiting, given);
-  const approval: Approval = { waiting, roles, until, publicKey };
-  await confirmApproval(context, given, approval);
+  const { pending, desk, history } = await readPending(context, plan);
+  const isWaiting = pending.some((each) => each.name === name && each.state === 'waiting');
+  const resumed = isWaiting ? undefined : await resumeApproval(context, plan, given, history);
+  const approval = resumed ?? (await decideApproval(context, plan, given, waitingOf(pending, name)));
+  const { waiting, roles, until, publicKey } = approval;
 
   terminal.holdMessages();
-  const terms = {
-    offered: plan.portal?.requests?.roles ?? [],
-    role,
-    until: until && toHistoryExpiry(until),
-  };
   const workspace = openWorkspace(context, plan);
   const compare = await watchAccess(workspace, [name]);
-  await withApprovalContext(plan, dir, { ...desk, now: context.now() }, (at) => approveInvitation(at, waiting, terms));
+  await withApprovalContext(plan, dir, { ...desk, now: context.now() }, approval.write);
   const difference = await compare();
   // The approval of a key alone grants no role.
   const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
@@ -166,7 +206,7 @@ export async function approvePendingRequest(
       name,
       roles,
       spoken,
-      until: terms.until,
+      until: until && toHistoryExpiry(until),
       difference,
       verifications: verificationsJson(verifications),
     }),
@@ -180,6 +220,7 @@ interface Approval {
   readonly until: string | undefined;
   /** The key to approve. Undefined if a user who already has a certificate requests another role. */
   readonly publicKey: KeyObject | undefined;
+  write(desk: ApprovalContext): Promise<void>;
 }
 
 /** Returns the role that `--role` grants instead of the requested role, if any. Rejects options that don't apply. */
