@@ -1,16 +1,22 @@
 // Sequences with which the search has found a fault, as it has shortened them.
 
-export const foundSequences: Readonly<Record<string, string>> = {
+type Sequences = Readonly<Record<string, string>>;
+
+/** CI runs these. Together with its seeds, they have to take less than two minutes. */
+export const quickSequences: Sequences = {
   'a watch ends with a role that is revoked together with a write-only one': 'etcd 1 watches: revoke bob blue+trail',
-  'a watch ends with a permission of a role from etcdctl':
-    'etcd 1 watches: hand-grant bob red; role-revoke red write:a+read:a',
   'a watch ends at its date': 'etcd 1 watches: wait',
   "a removed user's connection gets nothing from the next user with that name": 'etcd 1: remove ann; add ann read:b 1h',
   'a grant without a date keeps the date': 'included 1: grant ann blue+root 3h; grant ann blue -; wait; wait',
-  'a copied role keeps its earlier date': 'included 1: add-like dee ann 1h; add-like cy dee 3h; wait',
   'a renamed role gives back nothing that was revoked': 'included 1: edit-rename trail; revoke bob write:b; apply',
-  'members do not start with withdrawn access': 'included 1: down; role-revoke trail write:b; up',
   'a restore of a stopped cluster revives no password': 'included 1: hand-passwd; down; restore',
+};
+
+export const otherSequences: Sequences = {
+  'a watch ends with a permission of a role from etcdctl':
+    'etcd 1 watches: hand-grant bob red; role-revoke red write:a+read:a',
+  'a copied role keeps its earlier date': 'included 1: add-like dee ann 1h; add-like cy dee 3h; wait',
+  'members do not start with withdrawn access': 'included 1: down; role-revoke trail write:b; up',
   'a killed restart of the only member is finished': 'etcd 1: restart kill@4',
   'a grant finishes the restart in which it was killed': 'etcd 1: remove ann no-restart; add-like ann bob 1h kill@8',
   'a killed passwd loses no role': 'included 1: hand-grant bob red; passwd bob kill@7; revoke bob blue',

@@ -4,12 +4,12 @@ import { main } from '../../support/quorate.ts';
 import { requires } from '../../support/required-tools.ts';
 import { expectToPass } from '../trials.ts';
 import { loadBuild } from './administrator.ts';
-import { foundSequences } from './found.ts';
+import { quickSequences } from './found.ts';
 import { accessChanges } from './run.ts';
 
 const { serial } = requires('etcd', 'etcdctl');
 
-for (const [title, text] of Object.entries(foundSequences))
+for (const [title, text] of Object.entries(quickSequences))
   serial(title, async (t) => {
     const subject = accessChanges(await loadBuild(main));
     await expectToPass(t, subject, subject.parse(text));
