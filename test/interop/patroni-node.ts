@@ -57,6 +57,8 @@ export async function createPatroniNode(t: ExecutionContext, name: string) {
     hasLogged: (pattern: RegExp): boolean => pattern.test(runs.at(-1)?.output() ?? ''),
     /** Counts the cycles in which it has renewed the leader's lock. */
     countCycles: (): number => count(/the leader with the lock/g),
+    /** Each with the lines before it, which have the cause. */
+    listDemotions: (): string[] => runs.flatMap(({ output }) => output().match(/(.*\n){0,8}.*demoting self.*/gi) ?? []),
     countDatabaseStarts: (): number => count(/starting PostgreSQL/g),
     /** Returns an empty text if the statement fails. */
     async query(sql: string): Promise<string> {

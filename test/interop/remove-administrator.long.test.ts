@@ -54,6 +54,7 @@ for (const engine of ['included', 'etcd'] as const)
       await primary.query('create table later ()');
       await until('the replica has the table', async () => (await replica.query('select count(*) from later')) === '0');
       t.is(await replica.query('select pg_is_in_recovery()'), 't');
+      t.deepEqual(primary.listDemotions(), []);
       t.is(await primary.query('select timeline_id from pg_control_checkpoint()'), '1');
       t.is(primary.countDatabaseStarts(), 1);
     },
