@@ -115,7 +115,7 @@ requires('etcdctl', 'curl', 'openssl').serial('a user of the plan requests a rol
   t.regex((await shell(`${asBob} -d id=${id}`)).stdout, /can't approve their own request/);
   await runOk(t, cluster, 'user', 'remove', bob.name, '--yes');
   t.regex(await fails(t, cluster, 'user', 'approve', bob.name), /no request or key/);
-  t.regex((await request(bob, 'writer')).stderr, /was revoked/);
+  t.regex((await request(bob, 'writer')).stderr, /an administrator has ended your access/);
 });
 
 requires('chromium', 'etcdctl', 'curl', 'openssl').serial(
