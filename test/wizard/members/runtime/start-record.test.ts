@@ -18,7 +18,7 @@ test('a member needs a restart unless the start record is of its process', async
   const scopesOf = (pid: number) => unloadedChangeScopes(defaultPlan, member, dir, pid, variables);
   t.deepEqual(await scopesOf(process.pid), ['settings']);
   await recordStart(dir, 'm1', nextProcess, variables);
-  t.deepEqual(await scopesOf(process.pid), []);
+  t.deepEqual(await scopesOf(process.pid), ['certificates']);
   await recordStart(dir, 'm1', process.pid, variables);
   t.deepEqual(await scopesOf(process.pid), []);
   t.deepEqual(await scopesOf(process.ppid), ['settings']);

@@ -21,7 +21,7 @@ test('a member is found again if up is killed right after starting it', async (t
 
   const up = await cluster.run(['up', '--detach']);
   t.is(up.code, 0, up.stderr);
-  // Its settings were not recorded either, so it is restarted.
+  // It is restarted, and so gets a pid file.
   t.false(isAlive(pid));
   t.deepEqual(await processes(), [cluster.pid('m1')]);
   t.regex((await cluster.run(['down'])).stderr, /stopped m1/);

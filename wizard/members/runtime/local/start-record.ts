@@ -59,5 +59,7 @@ export async function unloadedChangeScopes(
   if (recordedPid !== String(pid) && recordedPid !== String(nextProcess)) return ['settings'];
   const [settings, ca] = await digestsOf(variables);
   const scopes: ChangeScope[] = recorded[0] === settings ? [] : ['settings'];
-  return recorded[1] === ca || engineFor(plan).reloadsCa ? scopes : [...scopes, 'certificates'];
+  // An interrupted start may have left no pid file. Any command may restart a member for this scope, which writes one.
+  const isInterrupted = recordedPid === String(nextProcess);
+  return !isInterrupted && (recorded[1] === ca || engineFor(plan).reloadsCa) ? scopes : [...scopes, 'certificates'];
 }
