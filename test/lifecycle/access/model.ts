@@ -161,11 +161,13 @@ export function impliedDate({ applied }: Model, user: string, grant: string): nu
   return grants.get(grant) ?? (grants.size === 0 ? never : Math.max(...grants.values()));
 }
 
-/** The hour until which a plan gives a user a right. */
+/** The hour until which a plan gives a user a right, apart from the role root. */
 const endOfRight = (plan: Plan, user: string, right: string): number =>
   Math.max(
     0,
-    ...[...(plan.users.get(user) ?? [])].map(([grant, end]) => (rightsOf(plan, grant).includes(right) ? end : 0)),
+    ...[...(plan.users.get(user) ?? [])].map(([grant, end]) =>
+      grant !== 'root' && rightsOf(plan, grant).includes(right) ? end : 0,
+    ),
   );
 
 function undoPendingRight({ applied, edited }: Model, user: string, role: string, right: string): void {
