@@ -4,6 +4,7 @@ import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { onServersWith } from '../servers/servers.ts';
+import { flawedEtcd } from '../support/flawed-etcd.ts';
 import { until } from '../support/wait.ts';
 import { startStore } from './application-stores.ts';
 import { installKit } from './installed-kit.ts';
@@ -40,7 +41,11 @@ for (const engine of ['included', 'etcd'] as const)
       writeFileSync(plan, readFileSync(plan, 'utf8').replace(leaver, ''));
       rmSync(join(dir, 'signing.key'));
       await run('apply --yes');
+      // The manual says to pause Patroni whenever such an etcd restarts.
+      const needsPause = engine === 'etcd' && flawedEtcd() !== undefined;
+      if (needsPause) await primary.control('pause', '--wait');
       await run('cert rotate-ca --new-keys --yes');
+      if (needsPause) await primary.control('resume', '--wait');
       await renewsLock();
       t.regex(await run('cert rotate-ca --finish --yes', 1), /not paused in \/service\/shop\/.*nothing was changed/);
       await primary.control('pause', '--wait');
