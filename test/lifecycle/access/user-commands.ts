@@ -84,11 +84,11 @@ function dateOfSuspended(model: Model, user: string, grant: string): number {
   return (isSuspended ? model.lostDates.get(user) : undefined) ?? impliedDate(model, user, grant);
 }
 
-/** A shared role that has the right is replaced by its other rights. */
+/** A shared role that has the right is replaced by its other rights, unless it has expired. */
 function revokeRight(model: Model, user: string, right: string): void {
   for (const [grant, until] of [...grantsOf(model, user)]) {
     const rights = rightsOf(model.applied, grant);
-    if (!rights.includes(right)) continue;
+    if (!rights.includes(right) || (until < model.hour && !isRight(grant))) continue;
     revokeRole(model, user, grant);
     for (const other of rights.filter((each) => each !== right))
       grantRole(model, user, other, Math.max(until, grantsOf(model, user).get(other) ?? 0));
