@@ -1,5 +1,6 @@
 // What users do at the portal: they sign in, try every invitation that they have ever got, and renew every kit.
 import { cp } from 'node:fs/promises';
+import { eventually } from '../../support/wait.ts';
 import { signInLink } from '../../wizard/portal/kits.ts';
 import type { TestProvider } from '../../wizard/portal/provider.ts';
 import { Violation } from '../violation.ts';
@@ -55,7 +56,7 @@ export class PortalUsers {
   }
 
   /** A step sends one request, also if its approval is run again. */
-  async requestRole(role: string, until: string): Promise<void> {
+  async requestRole(role: string, date: string): Promise<void> {
     if (this.#requestedIn === this.#world.model.step) return;
     this.#requestedIn = this.#world.model.step;
     const { folder = '' } = this.#kits.findLast(({ user }) => user === employee) ?? {};
@@ -66,7 +67,7 @@ export class PortalUsers {
       '--role',
       role,
       '--until',
-      until,
+      date,
       '--reason',
       'on call',
     ]);
@@ -106,7 +107,11 @@ export class PortalUsers {
     const world = this.#world;
     const folder = world.newFolder(user);
     process.env.JOIN_CODE = code;
-    const output = await world.administrator.run(['join', link, '--code-env', 'JOIN_CODE', '--out', folder]);
+    // An end date may be restarting the only member.
+    const output = await eventually('the portal reaches the cluster', async () => {
+      const tried = await world.administrator.run(['join', link, '--code-env', 'JOIN_CODE', '--out', folder]);
+      return tried.stderr.includes('try again in a moment') ? undefined : tried;
+    });
     if (output.code !== 0) return false;
     const kit = { user, kind: 'certificate', step: world.model.step + 1, folder } as const;
     this.#kits.push(kit);

@@ -70,12 +70,10 @@ function addWithOwnKey(model: Model, args: Args): void {
 
 const granting =
   (dateOf: typeof impliedDate) =>
-  (model: Model, [user = '', list = '', date = '']: Args): void =>
-    addUser(
-      model,
-      user,
-      list.split('+').map((grant) => [grant, hourOf(model, date) ?? dateOf(model, user, grant)] as const),
-    );
+  (model: Model, [user = '', list = '', date = '']: Args): void => {
+    const grants = list.split('+').map((grant) => [grant, hourOf(model, date) ?? dateOf(model, user, grant)] as const);
+    for (const [grant, until] of grants) grantRole(model, user, grant, until);
+  };
 
 /** A user without roles stays temporary, if the roles that they have lost last were. */
 function dateOfSuspended(model: Model, user: string, grant: string): number {
