@@ -24,6 +24,9 @@ interface Surroundings {
   takeKit(folder: string, origin: Secret): Promise<void>;
 }
 
+/** The portal says so while an end date restarts the only member. */
+const unavailable = /try again in a moment/i;
+
 const mustAdmit = (model: Model, invitation: Invitation): boolean =>
   isValid(model, invitation) && heldBy(model, invitation.user).size > 0;
 
@@ -48,7 +51,11 @@ export class PortalUsers {
     const { provider, folder, portalUrl, models } = this.#world;
     provider?.directory.set(employee, { groups: [group] });
     const isBlocked = models.map((model) => model.group === 'blocked');
-    const signedIn = await signInLink({ home: folder, url: portalUrl }, employee).catch((error: Error) => {
+    const signedIn = await eventually('the portal reaches the cluster', () =>
+      signInLink({ home: folder, url: portalUrl }, employee).catch((error: Error) =>
+        unavailable.test(error.message) ? undefined : Promise.reject(error),
+      ),
+    ).catch((error: Error) => {
       if (!isBlocked.includes(true)) throw new Violation('access', `${employee} can't sign in: ${error.message}`);
     });
     if (signedIn !== undefined && !(await this.#join(employee, signedIn)) && !isBlocked.includes(true))
@@ -107,10 +114,9 @@ export class PortalUsers {
     const world = this.#world;
     const folder = world.newFolder(user);
     process.env.JOIN_CODE = code;
-    // An end date may be restarting the only member.
     const output = await eventually('the portal reaches the cluster', async () => {
       const tried = await world.administrator.run(['join', link, '--code-env', 'JOIN_CODE', '--out', folder]);
-      return tried.stderr.includes('try again in a moment') ? undefined : tried;
+      return unavailable.test(tried.stderr) ? undefined : tried;
     });
     if (output.code !== 0) return false;
     const kit = { user, kind: 'certificate', step: world.model.step + 1, folder } as const;
