@@ -30,6 +30,8 @@ export const otherSequences: Sequences = {
     'etcd 1: grant bob red -; hand-revoke bob blue; restart kill@4',
   'a killed approval is finished when it is repeated':
     'included 1 portal: sign-in read:c; approve-role write:c 1h kill@6',
+  'a reset gives a kit to a user whose revoked certificate a rotation has left out':
+    'included 1: revoke-cert ann superseded; rotate; finish; reset ann',
   'a role that is granted again while stopped survives a restore':
     'included 1: revoke ann red; edit-grant ann red 1h; down; apply-stopped; restore',
 };

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import { type Verification, verificationsJson } from '../../../../access/probes/verification.ts';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
+import { mayBeUnrecorded } from '../../../../certificates/user-certificates.ts';
+import { currentAdoptedUsers } from '../../../../dir/adoption.ts';
 import { kitFolder } from '../../../../dir/layout.ts';
 import type { Workspace } from '../../../../members/workspace.ts';
 import { planRevocation } from '../../../../operations/credentials/certificate-choice.ts';
@@ -38,13 +40,24 @@ async function findWay({ plan, dir, now }: Workspace, name: string): Promise<Way
   return key === 'portal' ? 'invitation' : 'request';
 }
 
-/** Selects all of the user's certificates. An invited user may have none yet. */
+/**
+ * Whether a user whom the ledger lacks has no certificate. An invited user may have none yet, and a rotation of the CA
+ * replaces no revoked one. The certificates of an adopted client, or of a portal that is down, may only be unknown.
+ */
+async function mayHaveNone({ plan, dir }: Workspace, name: string, way: Way): Promise<boolean> {
+  if (way === 'invitation' || way === 'sign-in') return way === 'invitation';
+  const { key = 'here' } = requireUser(plan, name);
+  return !mayBeUnrecorded({ name, key }, new Set(await currentAdoptedUsers(dir)));
+}
+
+/** Selects all of the user's certificates. */
 async function selectCertificates(workspace: Workspace, name: string, way: Way): Promise<CertificateSelection> {
   const reason = 'key-compromise';
   try {
     return (await planRevocation(workspace, [name], reason)).selection;
   } catch (error) {
-    if (way !== 'invitation' || !(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
+    const isMissing = error instanceof WizardError && error.code === 'no-such-certificate';
+    if (!isMissing || !(await mayHaveNone(workspace, name, way))) throw error;
     return { kind: 'certificates', entries: [], reason };
   }
 }
