@@ -203,11 +203,9 @@ async function runCommand(
     import('../cli/result.ts'),
   ]);
   if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
-  return runGuarded(command, context, given, async () => {
-    const result = (await work(context, given, operands)) ?? exitCodes.done;
-    context.terminal.endProgress();
-    return typeof result === 'number' ? result : printResult(context.terminal, given, result);
-  });
+  return runGuarded(command, context, given, async () =>
+    printResult(context.terminal, given, await work(context, given, operands)),
+  );
 }
 
 function newProgram({ terminal }: Invocation): Parser {

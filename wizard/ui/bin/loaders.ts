@@ -105,5 +105,12 @@ const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>
 };
 
 /** The caller must pass the options that it parsed with this command's catalogue entry. */
-export const loadCommand = ({ name }: ParsedCommand): Promise<Run<GlobalOptions>> =>
-  loaders[name as CommandName]() as Promise<Run<GlobalOptions>>;
+export async function loadCommand({
+  name,
+}: ParsedCommand): Promise<(...args: Parameters<Run<GlobalOptions>>) => Promise<CommandResult>> {
+  const run = (await loaders[name as CommandName]()) as Run<GlobalOptions>;
+  return async (...args) => {
+    const result = (await run(...args)) ?? {};
+    return typeof result === 'number' ? { exitCode: result } : result;
+  };
+}

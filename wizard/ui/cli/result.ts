@@ -58,6 +58,7 @@ export async function printResult(
   given: GlobalOptions & OptionValues<keyof typeof jsonOption>,
   { json, text, summary, footer = [], exitCode }: CommandResult,
 ): Promise<ExitCode> {
+  terminal.endProgress();
   if (given.json !== true) await text?.();
   else if (json !== undefined) terminal.json(json());
   const verified = summary === undefined ? exitCodes.done : printSummary(terminal, summary);
