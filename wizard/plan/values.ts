@@ -27,6 +27,9 @@ export const cipherSuites = [
 
 export const planVersion = 1;
 
+/** The etcd of existing pods whose plan names no version. Changing it would upgrade them unasked. */
+export const unrecordedImageVersion = '3.5.33';
+
 export const defaultPki = {
   keyType: defaultKeyType,
   authority: 'root',

@@ -1,11 +1,11 @@
 import test from 'ava';
-import type { FlagType } from '../../../wizard/members/engine/etcd-flags.ts';
-import { etcdFlags } from '../../../wizard/members/engine/etcd-flags.ts';
 import { memberSettings } from '../../../wizard/members/runtime/member-settings.ts';
 import { shareDirectives } from '../../../wizard/operations/takeover/kept-directives.ts';
 import { accountForSettings } from '../../../wizard/operations/takeover/kept-settings.ts';
 import { fromArguments, fromEnvironment, fromUnit } from '../../../wizard/operations/takeover/old-settings.ts';
 import { withClusterDirectives, withMemberSettings, withReplacedMember } from '../../../wizard/plan/edit-text.ts';
+import type { FlagType } from '../../../wizard/plan/etcd-flags.ts';
+import { etcdFlags } from '../../../wizard/plan/etcd-flags.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
 import type { Member } from '../../../wizard/plan/plan.ts';
 

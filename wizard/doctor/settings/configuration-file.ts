@@ -1,14 +1,8 @@
 // Reads the file of `--config-file`. etcd ignores unknown keys, and refuses values of the wrong YAML type.
 
 import { describeSetting } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
-import {
-  etcdFlags,
-  type FlagType,
-  isConfigFileKey,
-  isFlagInRelease,
-  tlsSections,
-} from '../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { etcdFlags, type FlagType, isConfigFileKey, isFlagInRelease, tlsSections } from '../../plan/etcd-flags.ts';
 import { quoteValue } from '../../util/format.ts';
 import { asRecord } from '../../util/input.ts';
 import { didYouMean } from '../../util/nearest.ts';

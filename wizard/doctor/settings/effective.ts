@@ -1,8 +1,8 @@
 // Computes a member's settings as etcd does: from its configuration file, or else from its flags and variables.
 
 import { describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
-import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { type EtcdFlag, etcdFlags, isFlagInRelease } from '../../plan/etcd-flags.ts';
 import { quoteValue } from '../../util/format.ts';
 import { didYouMean } from '../../util/nearest.ts';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.ts';

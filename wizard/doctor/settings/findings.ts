@@ -1,7 +1,7 @@
 // `quorate doctor FILE…`: finds the members that the files start, and checks the effective settings of each.
 
-import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
-import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { isReleaseBefore } from '../../plan/etcd-flags.ts';
 import {
   type DoctorCode,
   type DoctorFinding,

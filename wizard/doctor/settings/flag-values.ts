@@ -1,8 +1,8 @@
 // Which flags and values etcd accepts.
 
 import { cipherSuiteNames, describeSetting, flagToEnvName } from '#cluster/settings';
-import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
-import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../plan/etcd-flags.ts';
 import { didYouMean } from '../../util/nearest.ts';
 import { type DoctorFinding, doctorErrorFinding } from '../finding.ts';
 import { type MemberUrl, parseUrl } from './member.ts';

@@ -1,4 +1,4 @@
-import type { EtcdVersion } from '../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
 import type { DoctorFinding } from '../finding.ts';
 import type { ProcessLaunch } from './sources/launch.ts';
 

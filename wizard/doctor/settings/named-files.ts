@@ -15,8 +15,8 @@ import {
   readRevocationList,
 } from '#pki';
 import { withRepairHints } from '../../certificates/verify/repair.ts';
-import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
 import { isUnspecified } from '../../plan/address.ts';
+import { isReleaseBefore } from '../../plan/etcd-flags.ts';
 import { isReadDenied } from '../../util/file-access.ts';
 import { quoteValue } from '../../util/format.ts';
 import { caFileFindings } from '../ca-file.ts';

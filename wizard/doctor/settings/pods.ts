@@ -1,6 +1,6 @@
 // Checks the pod that a member runs in.
 
-import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
+import { isReleaseBefore } from '../../plan/etcd-flags.ts';
 import { asRecord } from '../../util/input.ts';
 import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '../finding.ts';
 import { type ConfiguredMember, requiresClientCertificate, type SettingsRule, tlsFlagPrefixes } from './member.ts';

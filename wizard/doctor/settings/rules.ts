@@ -1,7 +1,7 @@
 // Misconfigurations with which a member starts, but is unprotected, unreachable, or fails after an upgrade.
 
-import { etcdFlags, isFlagInRelease } from '../../members/engine/etcd-flags.ts';
 import { isLoopback, isUnspecified } from '../../plan/address.ts';
+import { etcdFlags, isFlagInRelease } from '../../plan/etcd-flags.ts';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,

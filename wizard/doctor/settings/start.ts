@@ -1,7 +1,7 @@
 // The combinations of settings with which etcd does not start: `Config.Validate`, its listeners and `VerifyBootstrap`.
 
-import { isReleaseBefore } from '../../members/engine/etcd-flags.ts';
 import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.ts';
+import { isReleaseBefore } from '../../plan/etcd-flags.ts';
 import { doctorErrorFinding } from '../finding.ts';
 import { isValidUrl } from './flag-values.ts';
 import {

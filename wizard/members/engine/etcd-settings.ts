@@ -2,8 +2,8 @@
 
 import coerce from 'semver/functions/coerce.js';
 import { describeSetting } from '#cluster/settings';
+import { type EtcdVersion, etcdFlags, isFlagInRelease } from '../../plan/etcd-flags.ts';
 import type { Finding } from '../../util/errors/finding.ts';
-import { type EtcdVersion, etcdFlags, isFlagInRelease } from './etcd-flags.ts';
 
 function hasFlag(release: EtcdVersion, name: string): boolean {
   const flag = etcdFlags.get(name);

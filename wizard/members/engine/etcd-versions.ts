@@ -15,9 +15,6 @@ export const etcdImage = (version: string): string => `gcr.io/etcd-development/e
 /** What new plans for pods have as `cluster.image`. */
 export const newEtcdImage = etcdImage(defaultEtcdVersion);
 
-/** For existing pods whose plan names no version. Changing it would upgrade them unasked. */
-export const unrecordedImageVersion = '3.5.33';
-
 export const installHint =
   'add --etcd VERSION to the deploy command to download it, or --etcd FILE with an official archive';
 

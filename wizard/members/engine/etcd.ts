@@ -4,11 +4,12 @@ import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { listFolder, peerNameIn } from '#pki';
+import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { unrecordedImageVersion } from '../../plan/values.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { usageError } from '../../util/errors/usage.ts';
 import { isMacos } from '../../util/macos.ts';
 import type { Engine } from './engine.ts';
-import type { EtcdVersion } from './etcd-flags.ts';
 import { versionWarnings } from './etcd-flaws.ts';
 import { findIgnoredSettings } from './etcd-settings.ts';
 import { findEtcdTool } from './etcd-tools.ts';
@@ -18,7 +19,6 @@ import {
   defaultEtcdVersion,
   installHint,
   latestEtcdReleases,
-  unrecordedImageVersion,
 } from './etcd-versions.ts';
 
 const loadSnapshots = () => import('#cluster/snapshots');

@@ -7,7 +7,8 @@ import { membersFolder } from '../../dir/layout.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { defaultEtcdVersion, unrecordedImageVersion } from '../engine/etcd-versions.ts';
+import { unrecordedImageVersion } from '../../plan/values.ts';
+import { defaultEtcdVersion } from '../engine/etcd-versions.ts';
 import { refuseFlawedEtcd } from '../engine/flawed-etcd.ts';
 
 /** Quorate may never see the pods start, so a cluster is new until its files have been written. */

@@ -1,8 +1,8 @@
 // Decides for each setting of an adopted member whether a takeover keeps, replaces or loses it. Pure.
 
-import { etcdFlags } from '../../members/engine/etcd-flags.ts';
 import { findIgnoredSettings } from '../../members/engine/etcd-settings.ts';
 import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import { etcdFlags } from '../../plan/etcd-flags.ts';
 import { covers, listenerFlags, ownListeners, parseListener, splitUrls } from '../../plan/listeners.ts';
 import type { Member, Plan, Settings } from '../../plan/plan.ts';
 import { effectiveSettings, hasPeerNetwork } from '../../plan/plan.ts';

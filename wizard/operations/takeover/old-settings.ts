@@ -1,6 +1,6 @@
 // Lists the flags, variables, configuration entries and unit directives of a running etcd. Pure.
 
-import { etcdFlags, isConfigFileKey, tlsSections } from '../../members/engine/etcd-flags.ts';
+import { etcdFlags, isConfigFileKey, tlsSections } from '../../plan/etcd-flags.ts';
 import { asRecord } from '../../util/input.ts';
 
 export interface OldSetting {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
 import { explainFinding } from '../../../../wizard/doctor/finding.ts';
-import type { EtcdVersion } from '../../../../wizard/members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../../../wizard/plan/etcd-flags.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { examine } from './examine.ts';

@@ -1,7 +1,7 @@
 // Models the entry points of etcd images, and the options of `docker run`.
 
 import { isAbsolute, join, posix } from 'node:path';
-import type { EtcdVersion } from '../../../members/engine/etcd-flags.ts';
+import { releaseOfImage } from '../../../plan/etcd-flags.ts';
 import { isResolved } from '../values.ts';
 import { type LaunchContext, withUnresolvedInput } from './launch.ts';
 
@@ -26,12 +26,6 @@ export function parseMount(text: string, folder: string): Mount {
   const [source = '', target = source] = text.split(':');
   if (!text.includes(':') || !/^[./]/.test(source)) return { target, source: undefined };
   return { target, source: isAbsolute(source) ? source : join(folder, source) };
-}
-
-function releaseOf(image: string): EtcdVersion | undefined {
-  const [, major, minor, patch] = /etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})(?:\.(\d{1,3}))?/.exec(image) ?? [];
-  if (major === undefined) return undefined;
-  return patch === undefined ? [Number(major), Number(minor)] : [Number(major), Number(minor), Number(patch)];
 }
 
 const repositoryOf = (image: string): string => image.replace(/@.*/, '').replace(/:[^/]*$/, '');
@@ -73,7 +67,7 @@ export function enterContainer(
     const { source, target = '' } = findContainingMount(path, mounts) ?? {};
     return source === undefined ? undefined : outer.locate(join(source, posix.relative(target, path)));
   };
-  const context: LaunchContext = { ...outer, locate, account: undefined, image: { release: releaseOf(image) } };
+  const context: LaunchContext = { ...outer, locate, account: undefined, image: { release: releaseOfImage(image) } };
   const words = [...(entryPoint ?? []), ...command];
   const isDefault = words[0]?.startsWith('-') ?? true;
   const isKnown =

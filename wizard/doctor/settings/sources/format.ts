@@ -1,7 +1,7 @@
 // Recognises the kind of a file by its content, since copies are rarely named like the original.
 
 import { basename } from 'node:path';
-import { isConfigFileKey } from '../../../members/engine/etcd-flags.ts';
+import { isConfigFileKey } from '../../../plan/etcd-flags.ts';
 
 /** In the order in which files are read: each may name those that follow. */
 export const sourceFormats = [

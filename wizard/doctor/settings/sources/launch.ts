@@ -1,4 +1,4 @@
-import type { EtcdVersion } from '../../../members/engine/etcd-flags.ts';
+import type { EtcdVersion } from '../../../plan/etcd-flags.ts';
 import type { asRecord } from '../../../util/input.ts';
 import type { UnitAccount } from './unit-account.ts';
 

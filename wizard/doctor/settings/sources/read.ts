@@ -1,6 +1,6 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { flagToEnvName } from '#cluster/settings';
-import { quorateOnlyFlags } from '../../../members/engine/etcd-flags.ts';
+import { quorateOnlyFlags } from '../../../plan/etcd-flags.ts';
 import { parseEnvironmentFile } from '../../../util/systemd-syntax.ts';
 import { findLaunchesInScript } from './command.ts';
 import { findLaunchesInCompose } from './compose.ts';
