@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import test from 'ava';
+import { printResult } from '../../../wizard/ui/cli/result.ts';
 import { Terminal } from '../../../wizard/ui/cli/terminal.ts';
 import {
   escapeInvisible,
@@ -21,12 +22,12 @@ function terminalOf(isTty: boolean) {
   return { terminal: new Terminal(options as unknown as ConstructorParameters<typeof Terminal>[0]), said };
 }
 
-test('control characters are escaped in results, messages and JSON', (t) => {
+test('control characters are escaped in results, messages and JSON', async (t) => {
   for (const isTty of [true, false]) {
     const { terminal, said } = terminalOf(isTty);
     terminal.result(hostile);
     terminal.say(hostile);
-    terminal.json({ hostile });
+    await printResult(terminal, { json: true }, { json: () => ({ hostile }) });
     t.is(said.length, 3);
     for (const text of said) t.false(obeyed.test(text), JSON.stringify(text));
     t.deepEqual(JSON.parse(said[2] ?? ''), { hostile });

@@ -7,14 +7,20 @@ import type { CommandName, Options } from '../cli/catalogue/options.ts';
 import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/command.ts';
 import type { CommandResult } from '../cli/result.ts';
 
-/** A command's entry point. One that prints as it goes returns only its exit code, or nothing for success. */
-type Run<Given> = (
-  context: Context,
-  given: Given,
-  operands: Operands,
-) => Promise<CommandResult | ExitCode> | Promise<void>;
+/**
+ * The commands that have no result, because they hold a dialogue, relay lines or run until they are stopped. They print
+ * as they go, and return only their exit code.
+ */
+type StreamingCommand = 'init' | 'up' | 'logs' | 'kv watch' | 'portal' | 'user renew';
 
-const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>>> } = {
+/** A command's entry point. */
+type Run<Given, Returned> = (context: Context, given: Given, operands: Operands) => Promise<Returned>;
+
+type Loader<Name extends CommandName> = () => Promise<
+  Run<Options<Name>, Name extends StreamingCommand ? ExitCode : CommandResult>
+>;
+
+const loaders: { readonly [Name in CommandName]: Loader<Name> } = {
   init: async () => (await import('../interview/init.ts')).initCommand,
   adopt: async () => (await import('../cli/commands/adopt.ts')).adoptCommand,
   plan: async () => (await import('../cli/commands/plan.ts')).planCommand,
@@ -100,17 +106,14 @@ const loaders: { readonly [Name in CommandName]: () => Promise<Run<Options<Name>
   // Reached only with other options; main.ts handles a bare version request.
   version:
     async () =>
-    async ({ terminal }) =>
-      terminal.result(version()),
+    async ({ terminal }) => ({ text: () => terminal.result(version()) }),
 };
 
 /** The caller must pass the options that it parsed with this command's catalogue entry. */
-export async function loadCommand({
-  name,
-}: ParsedCommand): Promise<(...args: Parameters<Run<GlobalOptions>>) => Promise<CommandResult>> {
-  const run = (await loaders[name as CommandName]()) as Run<GlobalOptions>;
+export async function loadCommand({ name }: ParsedCommand): Promise<Run<GlobalOptions, CommandResult>> {
+  const run = (await loaders[name as CommandName]()) as Run<GlobalOptions, CommandResult | ExitCode>;
   return async (...args) => {
-    const result = (await run(...args)) ?? {};
+    const result = await run(...args);
     return typeof result === 'number' ? { exitCode: result } : result;
   };
 }

@@ -2,21 +2,29 @@
 
 import { isRefuted, membersOf, reportVerifications, type Verification } from '../../access/probes/verification.ts';
 import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
+import { escapeInvisibleInJson } from '../../util/format.ts';
 import type { GlobalOptions, jsonOption } from './command.ts';
 import type { Outcome } from './layout.ts';
 import type { OptionValues } from './option-types.ts';
 import type { Terminal } from './terminal.ts';
 
-/** What a command returns. The dispatcher prints it with `printResult`, in the order of these fields. */
+/**
+ * What a command returns. `printResult` handles the fields in this order. A command prints for itself only what the user
+ * has to see while it is still working, such as the changes that a question is about.
+ */
 export interface CommandResult {
   /** Builds the value to print with `--json`. */
-  readonly json?: () => object;
+  readonly json?: () => object | Promise<object>;
   /** Prints the result for people. It is not called with `--json`. */
   readonly text?: () => void | Promise<void>;
   /** Goes to stderr, also with `--json`. */
   readonly summary?: Summary;
-  /** The last lines on stderr, also with `--json`. */
+  /** Lines below the summary, also with `--json`. */
   readonly footer?: readonly string[];
+  /** Runs once the user knows what was done, also with `--json`. It may give advice, ask a question or fail. */
+  readonly afterwards?: () => void | Promise<void>;
+  /** The error of a command that has done only a part of its job. It is thrown after that part has been printed. */
+  readonly failure?: unknown;
   /** By default, the command fails only if a verification of its summary was refuted. */
   readonly exitCode?: ExitCode;
 }
@@ -50,18 +58,33 @@ export function printSummary(terminal: Terminal, { verifications = [], ...outcom
 }
 
 /**
- * Prints a result as text or JSON, and returns its exit code. A command calls this itself only if it continues after
- * its result, for example with a question.
+ * Prints a result as text or JSON, and returns its exit code. A command calls this only for work that it runs in a
+ * guard of its own, or for another command.
+ * @throws the result's `failure`
  */
 export async function printResult(
   terminal: Terminal,
   given: GlobalOptions & OptionValues<keyof typeof jsonOption>,
-  { json, text, summary, footer = [], exitCode }: CommandResult,
+  { json, text, summary, footer = [], afterwards, failure, exitCode }: CommandResult,
 ): Promise<ExitCode> {
   terminal.endProgress();
   if (given.json !== true) await text?.();
-  else if (json !== undefined) terminal.json(json());
+  else if (json !== undefined) terminal.bytes(`${escapeInvisibleInJson(JSON.stringify(await json(), undefined, 2))}\n`);
   const verified = summary === undefined ? exitCodes.done : printSummary(terminal, summary);
   for (const line of footer) terminal.say(line);
+  await afterwards?.();
+  if (failure !== undefined) throw failure;
   return exitCode ?? verified;
+}
+
+/** Takes the value to print with `--json`. */
+export type SetJson = (value: object) => void;
+
+/** Runs a command whose JSON describes an early step. Scripts get that JSON even if a later step fails. */
+export async function withEarlyJson(work: (setJson: SetJson) => Promise<CommandResult>): Promise<CommandResult> {
+  let early: CommandResult = {};
+  const result = await work((value) => {
+    early = { json: () => value };
+  }).catch((failure: unknown) => ({ failure }));
+  return { ...result, ...early };
 }

@@ -1,6 +1,6 @@
 import { styleText } from 'node:util';
 import type { Ora } from 'ora';
-import { escapeInvisible, escapeInvisibleInJson, escapeInvisibleKeepColors } from '../../util/format.ts';
+import { escapeInvisible, escapeInvisibleKeepColors } from '../../util/format.ts';
 import { relativeToCwd } from '../../util/paths.ts';
 import {
   type Fact,
@@ -141,10 +141,6 @@ export class Terminal {
     this.endProgress();
     eraseLiveLines();
     this.#options.stdout.write(content);
-  }
-
-  json(value: unknown): void {
-    this.bytes(`${escapeInvisibleInJson(JSON.stringify(value, undefined, 2))}\n`);
   }
 
   /**

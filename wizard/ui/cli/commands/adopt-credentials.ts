@@ -27,7 +27,6 @@ import { type CertificateLogin, tryCertificateLogin } from '../../../operations/
 import { issueTemporaryClient } from '../../../operations/adopt/temporary-client.ts';
 import { keepPasswordInKit } from '../../../operations/users/change-password.ts';
 import { type Plan, rootUserAndRole } from '../../../plan/plan.ts';
-import { type ExitCode, exitCodes } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { quoteValue } from '../../../util/format.ts';
@@ -134,7 +133,7 @@ export async function updateAdminKit(context: Context): Promise<void> {
 }
 
 /** Tests and saves a new login for an adopted cluster, after its password was changed or auth was enabled manually. */
-export async function replaceLogin(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
+export async function replaceLogin(context: Context, given: Options<'adopt'>, plan: Plan): Promise<void> {
   const { dir, signal } = context;
   const client = await connectToMembers(plan.members, await readAdminTls(dir));
   try {
@@ -145,5 +144,4 @@ export async function replaceLogin(context: Context, given: Options<'adopt'>, pl
   }
   await keepLogin(context, given);
   await updateAdminKit(context);
-  return exitCodes.done;
 }

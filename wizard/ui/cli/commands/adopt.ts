@@ -36,13 +36,14 @@ import { parsePlanText } from '../../../plan/parse.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { usersOf } from '../../../plan/plan.ts';
 import { printPlan } from '../../../plan/print.ts';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { formatNames, pluralize } from '../../../util/format.ts';
 import { type Options, resolveOptionalPath } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { printPlanFinding } from '../report.ts';
+import { type CommandResult, type SetJson, withEarlyJson } from '../result.ts';
 import {
   keepCredentials,
   keepLogin,
@@ -59,23 +60,27 @@ import { findPlan } from './plan-file.ts';
 import { parseEndpointsOption, type StoreHandle, withClient } from './store-connection.ts';
 
 /** Runs `quorate adopt`, which writes only to DIR. Exits with 2 if it finds security problems in the cluster. */
-export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<ExitCode> {
+export async function adoptCommand(context: Context, given: Options<'adopt'>): Promise<CommandResult> {
   const existing = await findPlan(context);
-  return adopt(context, given, existing).catch(async (cause: unknown) => {
-    if (!(cause instanceof ClusterError)) throw cause;
-    const hint = await connectionHint(context, cause, given, existing);
-    throw hint === undefined ? cause : new ClusterError(cause.code, cause.message, { cause, hint });
-  });
+  const result = await adopt(context, given, existing).catch((failure: unknown): CommandResult => ({ failure }));
+  const cause = result.failure;
+  if (!(cause instanceof ClusterError)) return result;
+  const hint = await connectionHint(context, cause, given, existing);
+  return hint === undefined
+    ? result
+    : { ...result, failure: new ClusterError(cause.code, cause.message, { cause, hint }) };
 }
 
-async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<ExitCode> {
+async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<CommandResult> {
   const { dir } = context;
   if (existing !== undefined && given.caKey !== undefined)
     throw usageError(`${dir} already has a plan`, [
       { command: ['cert', 'ca-import', given.cacert ?? 'CA-CERTIFICATE', given.caKey] },
     ]);
-  if (existing !== undefined && given.user !== undefined && given.endpoints === undefined)
-    return replaceLogin(context, given, existing);
+  if (existing !== undefined && given.user !== undefined && given.endpoints === undefined) {
+    await replaceLogin(context, given, existing);
+    return {};
+  }
   if (existing !== undefined && !runtimeFor(existing).layout.hasMemberFiles) return refresh(context, given, existing);
   if (parseEndpointsOption(given).length === 0) throw usageError('which cluster?', 'add --endpoints https://HOST:2379');
   if (existing !== undefined) {
@@ -97,7 +102,7 @@ async function adoptStore(
   given: Options<'adopt'>,
   store: StoreHandle,
   ca: OpenedCa | undefined,
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { dir, signal } = context;
   const running = { name: given.name ?? 'etcd', ...(await inspectRunningCluster(store.client, store.tls, signal)) };
   if (store.tls.ca !== undefined) await requireSameCa(dir, Buffer.from(store.tls.ca), '--cacert');
@@ -106,7 +111,8 @@ async function adoptStore(
   const ignoresCertificateNames = login === 'ignored';
   const adopted = buildAdoptionPlan({ ...running, external, ignoresCertificateNames });
   if (ca !== undefined && given.cert !== undefined) await requireAcceptedCa(context, store, ca);
-  return undoOnFailure(context, () => writeAdoption(context, given, { ...adopted, store, ca, running, login }));
+  const adoption = { ...adopted, store, ca, running, login };
+  return withEarlyJson((setJson) => undoOnFailure(context, () => writeAdoption(context, given, adoption, setJson)));
 }
 
 interface Adoption extends ReturnType<typeof buildAdoptionPlan> {
@@ -116,7 +122,12 @@ interface Adoption extends ReturnType<typeof buildAdoptionPlan> {
   readonly login: CertificateLogin;
 }
 
-async function writeAdoption(context: Context, given: Options<'adopt'>, adoption: Adoption): Promise<ExitCode> {
+async function writeAdoption(
+  context: Context,
+  given: Options<'adopt'>,
+  adoption: Adoption,
+  setJson: SetJson,
+): Promise<CommandResult> {
   const { dir, terminal, signal } = context;
   const { plan, leftOut, lostNames, store, ca, running, login } = adoption;
   const path = await writePlan(context, plan, store);
@@ -133,7 +144,13 @@ async function writeAdoption(context: Context, given: Options<'adopt'>, adoption
   ]);
   if (login !== 'auth-off') await recordAuth(plan, dir, true);
   const unsafe = withAuthHint(findings, plan, clients);
-  printAdoption(context, given, { path, leftOut, unsafe });
+  const { found, skipped } = toDoctorReport(unsafe);
+  setJson({ plan: path, leftOut, found: found.map(findingJson), skipped });
+  // The findings come before the question about the CA.
+  if (given.json !== true) {
+    terminal.result(terminal.resultPath(path));
+    printDoctorFindings(terminal, unsafe);
+  }
   sayWritten(context, plan, leftOut);
 
   await importAndApply(context, given, plan, ca);
@@ -143,7 +160,7 @@ async function writeAdoption(context: Context, given: Options<'adopt'>, adoption
   if (await needsCaImport(plan, dir)) sayNext(context, given, store);
   else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
   for (const line of runtimeFor(plan).texts.adoption(dir)) terminal.say(line);
-  return unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done;
+  return { exitCode: unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done };
 }
 
 /** Records which members, users and roles existed before Quorate. */
@@ -177,26 +194,6 @@ function withAuthHint(
 ): DoctorFinding[] {
   const others = clients.filter(({ name }) => !members.some((member) => member.name === name));
   return findings.map((found) => (found.code === 'auth-off' ? { ...found, hint: enableAuthHint(others) } : found));
-}
-
-interface AdoptionResult {
-  /** The path of the plan file. */
-  readonly path: string;
-  readonly leftOut: readonly string[];
-  readonly unsafe: readonly DoctorFinding[];
-}
-
-function printAdoption(
-  { terminal }: Context,
-  { json }: Options<'adopt'>,
-  { path, leftOut, unsafe }: AdoptionResult,
-): void {
-  const { found, skipped } = toDoctorReport(unsafe);
-  if (json === true) terminal.json({ plan: path, leftOut, found: found.map(findingJson), skipped });
-  else {
-    terminal.result(terminal.resultPath(path));
-    printDoctorFindings(terminal, unsafe);
-  }
 }
 
 function sayLostNames({ terminal }: Context, names: readonly string[]): void {
@@ -234,7 +231,7 @@ async function importAndApply(
 }
 
 /** Updates the plan with the membership changes that another tool, such as kubeadm, has made. */
-async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): Promise<ExitCode> {
+async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): Promise<CommandResult> {
   const { dir, terminal, signal } = context;
   const members = await withClient(context, given, async (client) => {
     await requireOneCluster(client, signal);
@@ -243,14 +240,15 @@ async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): P
   const { ca } = await readClientFiles({ ca: resolveOptionalPath(given.cacert) });
   const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
   const path = join(dir, planFile);
-  if (given.json === true) terminal.json({ plan: path, added, removed });
-  else terminal.result(terminal.resultPath(path));
-  if (removed.length > 0) terminal.say(`removed from the plan: ${removed.join(', ')}`);
-  if (added.length > 0) terminal.say(`added to the plan: ${added.join(', ')}`);
-  terminal.say(
-    `the plan has the ${pluralize(members.length, 'member')} of the cluster; nothing was changed on the cluster`,
-  );
-  return exitCodes.done;
+  return {
+    json: () => ({ plan: path, added, removed }),
+    text: () => terminal.result(terminal.resultPath(path)),
+    footer: [
+      ...(removed.length > 0 ? [`removed from the plan: ${removed.join(', ')}`] : []),
+      ...(added.length > 0 ? [`added to the plan: ${added.join(', ')}`] : []),
+      `the plan has the ${pluralize(members.length, 'member')} of the cluster; nothing was changed on the cluster`,
+    ],
+  };
 }
 
 async function writePlan(context: Context, plan: Plan, { client }: StoreHandle): Promise<string> {

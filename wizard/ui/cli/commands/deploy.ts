@@ -30,7 +30,7 @@ import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catal
 import type { Context } from '../command.ts';
 import { parseInstallerOptions } from '../installer-options.ts';
 import { confirmChange } from '../prompts/ask.ts';
-import type { CommandResult } from '../result.ts';
+import { type CommandResult, type SetJson, withEarlyJson } from '../result.ts';
 import { adviseInstead } from '../suggestions/explain.ts';
 import { formatApplySteps } from './apply.ts';
 import { authOptions } from './bootstrap.ts';
@@ -71,7 +71,10 @@ async function deployRecoverCommand(context: Context, given: Options<'deploy'>, 
 /** All sections of the plan except `access`, for `--keep-access`. */
 const withoutAccess = Object.keys(planSchema.shape).flatMap((section) => (section === 'access' ? [] : [[section]]));
 
-export async function deployCommand(session: Context, given: Options<'deploy'>): Promise<CommandResult> {
+export const deployCommand = (context: Context, given: Options<'deploy'>): Promise<CommandResult> =>
+  withEarlyJson((setJson) => deploy(context, given, setJson));
+
+async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJson): Promise<CommandResult> {
   const fields = given.keepAccess === true ? withoutAccess : undefined;
   const { edited } = deploysPlan(given) ? await withEditedPlan(session, fields) : session;
   // New defaults are left to `apply`, which lists them.
@@ -118,9 +121,7 @@ export async function deployCommand(session: Context, given: Options<'deploy'>):
       outdated = findOutdatedMembers(workspace, members, steps, revoke);
       printPendingFiles(context, steps, revoke);
     },
-    onDeployed(deployment) {
-      if (given.json === true) terminal.json(rolloutJson(deployment));
-    },
+    onDeployed: (deployment) => setJson(rolloutJson(deployment)),
   };
   if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
   if (given.dryRun !== true) terminal.holdMessages();

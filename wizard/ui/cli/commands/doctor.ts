@@ -53,7 +53,7 @@ export async function doctorCommand(context: Context, given: Options<'doctor'>):
   if (given.etcdVersion !== undefined)
     throw usageError('--etcd-version is only for files', 'running members report their version');
   const kit = await kitToExamine(context, given);
-  if (kit !== undefined) return { exitCode: await kitStatus(context, kit, false) };
+  if (kit !== undefined) return kitStatus(context, kit, false);
   let found = await examine(context, given);
   if (given.fix === true && found.some(({ fixedByApply }) => fixedByApply)) {
     terminal.say('writing the files again');

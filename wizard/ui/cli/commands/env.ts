@@ -9,10 +9,11 @@ import { rootUserAndRole } from '../../../plan/plan.ts';
 import { command } from '../../../util/errors/hints.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
 import { readWorkspace } from './plan-file.ts';
 
 /** Runs `quorate env`. It prints no secret: the shell reads a password from the kit's file. */
-export async function envCommand(context: Context, { user: typed }: Options<'env'>): Promise<void> {
+export async function envCommand(context: Context, { user: typed }: Options<'env'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const name = typed ?? rootUserAndRole;
   const { user, folder } = await requireIssuedKit(await readWorkspace(context), name);
@@ -23,8 +24,10 @@ export async function envCommand(context: Context, { user: typed }: Options<'env
     );
   const settings = removeRelocation(await readText(join(dir, kitFiles(name).environment)), name);
   // Without comments, and with semicolons, the lines also work if `eval` gets them as one.
-  for (const line of withPathsIn(folder, name, settings).split('\n'))
-    if (!/^(#|$)/.test(line)) terminal.result(`${line};`);
+  const lines = withPathsIn(folder, name, settings)
+    .split('\n')
+    .filter((line) => !/^(#|$)/.test(line));
   if (terminal.stdoutIsTerminal)
     terminal.next('to set them in this shell', `eval "$(${command('env', ...(typed === undefined ? [] : [typed]))})"`);
+  return { text: () => terminal.result(lines.map((line) => `${line};`).join('\n')) };
 }

@@ -8,9 +8,10 @@ import { testGrantedAccess } from '../../../access/try-kit.ts';
 import { planFile } from '../../../dir/layout.ts';
 import { clusterOfSettings } from '../../../operations/portal/kit-name.ts';
 import type { KitFolder } from '../../../operations/users/kit-folder.ts';
-import { type ExitCode, exitCodes } from '../../../util/errors/errors.ts';
+import { exitCodes } from '../../../util/errors/errors.ts';
 import { formatTimestamp } from '../../../util/format.ts';
 import type { Context } from '../command.ts';
+import type { CommandResult } from '../result.ts';
 import { connectWithKit, printKitChecks } from './kit-checks.ts';
 import { findKitsBelow, readKitIfPresent } from './nearby-kits.ts';
 import { nearbyPlanHint } from './plan-file.ts';
@@ -37,25 +38,30 @@ async function renewalHint({ folder }: KitFolder): Promise<string> {
   return renewKitLine('once', process.platform === 'win32' ? 'powershell' : 'sh', folder);
 }
 
-/** Tests a client kit and prints the result. Returns exit code 1 if the kit does not work. */
-export async function kitStatus(context: Context, kit: KitFolder, asJson: boolean): Promise<ExitCode> {
+/** Tests a client kit. Exits with 1 if it does not work. */
+export async function kitStatus(context: Context, kit: KitFolder, asJson: boolean): Promise<CommandResult> {
   const { terminal, signal, now } = context;
   const { name, folder } = kit;
   const cluster = clusterOfSettings(await readText(join(folder, `${name}.env`)));
   const { notAfter } = await readCertificate(kit.certificate);
   const hasExpired = notAfter <= now();
+  // Name the kit first, so that the user knows which one an error is about.
   if (!asJson)
     terminal.result(`${name} on ${cluster || 'the cluster'}, with the kit in ${terminal.resultPath(folder)}`);
   const client = await connectWithKit(context, kit);
   const { checks } = await testGrantedAccess(client, name, signal).finally(() => client.close());
   const works = checks.every(({ outcome }) => outcome !== 'failed');
-  if (asJson) terminal.json({ name, cluster, folder, notAfter, trials: checks });
-  else {
-    const validity = `${hasExpired ? 'expired' : 'is valid until'} ${formatTimestamp(notAfter.toISOString())} UTC`;
-    // A certificate that fails may have been revoked, so it is not called valid.
-    if (works || hasExpired) terminal.result(`the certificate ${validity}`);
-    printKitChecks(terminal, checks);
-  }
-  if (hasExpired) terminal.hint(await renewalHint(kit));
-  return works ? exitCodes.done : exitCodes.failed;
+  return {
+    json: () => ({ name, cluster, folder, notAfter, trials: checks }),
+    text() {
+      const validity = `${hasExpired ? 'expired' : 'is valid until'} ${formatTimestamp(notAfter.toISOString())} UTC`;
+      // A certificate that fails may have been revoked, so it is not called valid.
+      if (works || hasExpired) terminal.result(`the certificate ${validity}`);
+      printKitChecks(terminal, checks);
+    },
+    async afterwards() {
+      if (hasExpired) terminal.hint(await renewalHint(kit));
+    },
+    exitCode: works ? exitCodes.done : exitCodes.failed,
+  };
 }

@@ -39,19 +39,19 @@ export async function compactCommand(context: Context, given: Options<'compact'>
   });
 }
 
-export async function defragCommand(context: Context, given: Options<'defrag'>): Promise<void> {
+export async function defragCommand(context: Context, given: Options<'defrag'>): Promise<CommandResult> {
   const { terminal, signal } = context;
-  await withClient(context, given, async (client) => {
+  return withClient(context, given, async (client) => {
     // This request is only a connection check. It fails with the actual cause if no member responds.
     await currentRevision(client, signal);
     const members = await respondingMembers(client, signal);
-    const defragmented = [];
+    const defragmented: object[] = [];
     for await (const each of defragmentSequentially(client, members, signal)) {
       defragmented.push(each);
       if (given.json !== true) terminal.result(`${each.endpoint}  ${formatMegabytes(each.freedBytes)} freed`);
     }
-    if (given.json === true) terminal.json({ defragmented });
     warnOfAlarms(context, alarmKinds(members));
+    return { json: () => ({ defragmented }) };
   });
 }
 

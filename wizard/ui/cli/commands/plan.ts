@@ -16,7 +16,6 @@ import { parseReleaseOptions } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import type { Style } from '../layout.ts';
 import type { CommandResult } from '../result.ts';
-import { printResult } from '../result.ts';
 import type { Terminal } from '../terminal.ts';
 import { describeWrittenFiles, formatApplySteps, startsCluster } from './apply.ts';
 import { describeMatch, describeRemarks, printChanges } from './changes.ts';
@@ -85,10 +84,7 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
     },
   };
   const remarks = describeRemarks(terminal, changes);
-  if (unknown[0] !== undefined) {
-    await printResult(terminal, given, { ...output, footer: remarks });
-    throw unknown[0];
-  }
+  if (unknown.length > 0) return { ...output, footer: remarks, failure: unknown[0] };
   if (changes.some(({ outcome }) => outcome === 'refused'))
     return { ...output, footer: remarks, exitCode: exitCodes.failed };
   // Stopped hosts get the plan only from an apply that starts their members.

@@ -6,13 +6,13 @@ import type { Workspace } from '../../../members/workspace.ts';
 import { selectMembersByName } from '../../../operations/deploy/deploy.ts';
 import { orderForRestart, restartInTurn } from '../../../operations/members/restart.ts';
 import type { Member } from '../../../plan/plan.ts';
-import { type ExitCode, exitCodes, WizardError } from '../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { formatNames } from '../../../util/format.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { confirm, confirmChange } from '../prompts/ask.ts';
-import { type CommandResult, printSummary } from '../result.ts';
+import type { CommandResult } from '../result.ts';
 import { refuseOnHost } from './on-host.ts';
 import { readWorkspace } from './plan-file.ts';
 
@@ -23,8 +23,7 @@ export async function restartCommand(context: Context, given: Options<'restart'>
   const members = selectMembersByName(workspace.plan, given.members ?? []);
   const recordRestart = await prepareRestart(workspace);
   const manager = await workspace.runtime.driver.manager(dir);
-  if (manager !== 'local' && manager !== 'ssh')
-    return { exitCode: await printManualSteps(context, given, workspace, members) };
+  if (manager !== 'local' && manager !== 'ssh') return describeManualSteps(context, workspace, members);
   const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, given, change));
   await recordRestart(restarted);
   const state = restarted.length === 1 ? 'it is healthy' : 'they are healthy';
@@ -53,25 +52,24 @@ async function reviewMinorChange({ terminal }: Context, given: Options<'restart'
   });
 }
 
-async function printManualSteps(
+async function describeManualSteps(
   { terminal }: Context,
-  given: Options<'restart'>,
   workspace: Workspace,
   members: readonly Member[],
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { plan, runtime } = workspace;
   terminal.holdMessages();
   const ordered = await orderForRestart(workspace, members);
   const left = ordered.map((member) => ({ member: member.name, ...runtime.texts.manualRestart(member) }));
-  if (given.json === true) terminal.json({ restarted: [], left });
   const headline = `Quorate does not control the members of ${plan.cluster.name}, so nothing was restarted`;
-  printSummary(terminal, { headline, isDone: false });
-  terminal.checklist(
-    'Restart them in this order',
-    left.flatMap(({ member, text, shell }) => [
-      ...(shell === undefined ? [`${text}`] : [`${text}:`, `  ${shell}`]),
-      `wait until ${command('status')} shows that ${member} is healthy`,
-    ]),
-  );
-  return exitCodes.pending;
+  const steps = left.flatMap(({ member, text, shell }) => [
+    ...(shell === undefined ? [`${text}`] : [`${text}:`, `  ${shell}`]),
+    `wait until ${command('status')} shows that ${member} is healthy`,
+  ]);
+  return {
+    json: () => ({ restarted: [], left }),
+    summary: { headline, isDone: false },
+    afterwards: () => terminal.checklist('Restart them in this order', steps),
+    exitCode: exitCodes.pending,
+  };
 }

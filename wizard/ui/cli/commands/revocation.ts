@@ -11,12 +11,11 @@ import { verifyEndedCredentials } from '../../../operations/credentials/verify.t
 import { deliverRevocations, reportCrlDistribution } from '../../../operations/deliver-certificates.ts';
 import { mayHaveRun } from '../../../operations/member-state/has-run.ts';
 import type { Plan } from '../../../plan/plan.ts';
-import type { ExitCode } from '../../../util/errors/errors.ts';
 import { renderHint } from '../../../util/errors/hints.ts';
 import { leaveStep } from '../../../util/errors/work.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
-import { printSummary, type Summary } from '../result.ts';
+import type { CommandResult, Summary } from '../result.ts';
 
 type RestartOptions = Pick<Options<'cert revoke'>, 'restart'>;
 
@@ -52,15 +51,15 @@ async function checkCopiedLists(workspace: Workspace, verifications: readonly Ve
 /**
  * Finishes a command that has revoked certificates: uploads the revocation list, and verifies that the credentials are
  * rejected.
- * @param describe - Prints the command's JSON, if any, and returns its summary.
+ * @param describe - Builds the result. A failed upload is added to it, because the revocation holds all the same.
  */
 export async function concludeRevocation(
   context: Context,
   given: RestartOptions,
   plan: Plan,
   ended: EndedCredentials,
-  describe: (outcome: RevocationOutcome) => Promise<Summary>,
-): Promise<ExitCode> {
+  describe: (outcome: RevocationOutcome) => Promise<CommandResult & { readonly summary: Summary }>,
+): Promise<CommandResult> {
   const workspace = openWorkspace(context, plan);
   await reportCrlDistribution(workspace, ended);
   reportWhatStillWorks(context, ended);
@@ -69,7 +68,5 @@ export async function concludeRevocation(
   await checkCopiedLists(workspace, verifications);
   const left = await stillWorksAtEnd(workspace, given, { ...ended, verifications, uploadFailure });
   const result = await describe({ stillWorks: [...left, ...acceptedCertificates(verifications)], verifications });
-  const code = printSummary(context.terminal, { verifications, ...result });
-  if (uploadFailure !== undefined) throw uploadFailure;
-  return code;
+  return { ...result, summary: { verifications, ...result.summary }, failure: uploadFailure };
 }

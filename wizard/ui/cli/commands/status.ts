@@ -134,7 +134,7 @@ export async function statusCommand(context: Context, given: Options<'status'>):
   if (installation !== undefined || given.endpoints !== undefined)
     return statusWithoutPlan(context, given, installation);
   const kit = html === undefined ? await findOwnKit(context) : undefined;
-  if (kit !== undefined) return { exitCode: await kitStatus(context, kit, json === true) };
+  if (kit !== undefined) return kitStatus(context, kit, json === true);
   const plan = await readPlan(context);
   const health = await observeHealth(openWorkspace(context, plan), 'quick');
   const summary = summarizeHealth(health, now());

@@ -21,7 +21,7 @@ import { formatNames } from '../../../util/format.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { reportError } from '../report.ts';
-import { printSummary } from '../result.ts';
+import { type CommandResult, printSummary } from '../result.ts';
 import { adviseInstead } from '../suggestions/explain.ts';
 import { readCluster } from '../suggestions/situation.ts';
 import { abortOnSignals, untilAborted } from './end-signal.ts';
@@ -117,10 +117,14 @@ export function upCommand(context: Context, options: Options<'up'>): Promise<Exi
   return bringUp({ ...context, signal }, options).finally(ending.release);
 }
 
-export const downCommand = (context: Context, given: Options<'down'>): Promise<void> =>
-  given.members?.length ? stopSome(context, given.members, given) : stopAll(context, given);
+export const downCommand = (context: Context, given: Options<'down'>): Promise<CommandResult> =>
+  given.members?.length ? stopSome(context, given.members, given) : stopAll(context);
 
-async function stopSome(context: Context, names: readonly string[], { json, force }: Options<'down'>): Promise<void> {
+async function stopSome(
+  context: Context,
+  names: readonly string[],
+  { force }: Options<'down'>,
+): Promise<CommandResult> {
   const { terminal } = context;
   const plan = await readPlan(context);
   const members = await selectLocalMembers(context, plan, 'stop', names);
@@ -128,19 +132,18 @@ async function stopSome(context: Context, names: readonly string[], { json, forc
   if (force !== true) await ensureRootKit(context);
   terminal.holdMessages();
   const stopped = await stopNamedMembers(openWorkspace(context, plan), members, force === true);
-  if (json === true) terminal.json({ stopped });
   const idle = members.flatMap(({ name }) => (stopped.includes(name) ? [] : name));
   const ofIdle = idle.length === 0 ? [] : [`${formatNames(idle)} ${idle.length === 1 ? 'was' : 'were'} not running`];
   const [headline = '', ...notes] = [...(stopped.length === 0 ? [] : [describeStopped(stopped)]), ...ofIdle];
-  printSummary(terminal, { headline, notes });
   if (stopped.length > 0) suggestStart(context, stopped, command('up --detach', ...stopped));
+  return { json: () => ({ stopped }), summary: { headline, notes } };
 }
 
 const suggestStart = ({ terminal }: Context, stopped: readonly string[], line: string): void =>
   terminal.next(`to start ${stopped.length === 1 ? 'it' : 'them'} again`, line);
 
 /** Stops everything. It also works with an invalid plan, and without a plan if members are running. */
-async function stopAll(context: Context, { json }: Options<'down'>): Promise<void> {
+async function stopAll(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;
   terminal.holdMessages();
   const orphans = await stopOrphans(dir);
@@ -154,10 +157,14 @@ async function stopAll(context: Context, { json }: Options<'down'>): Promise<voi
       "the members don't run on this machine, so nothing was stopped",
       await adviseInstead('stop', [], dir),
     );
-  if (json === true) terminal.json({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] });
-  printSummary(terminal, { headline: describeStopped(stopped) });
-  if (stopped.length > 0) return suggestStart(context, stopped, upCommandLine());
-  if (!runsElsewhere) return;
-  terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
-  terminal.hint(renderHint(await adviseInstead('stop', [], dir)));
+  if (stopped.length > 0) suggestStart(context, stopped, upCommandLine());
+  return {
+    json: () => ({ stopped: [...orphans.flatMap(({ member }) => member ?? []), ...stopped] }),
+    summary: { headline: describeStopped(stopped) },
+    async afterwards() {
+      if (!runsElsewhere) return;
+      terminal.warn('the members of this cluster were not stopped: down only stops those with run: local');
+      terminal.hint(renderHint(await adviseInstead('stop', [], dir)));
+    },
+  };
 }

@@ -49,53 +49,53 @@ import { type Options, resolveOptionalPath } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { readSecretFromFd } from '../given-secrets.ts';
 import { reportError } from '../report.ts';
+import { type CommandResult, printResult } from '../result.ts';
 import { findHostInstallation } from './on-host.ts';
 import { readPlanOrStandalone } from './plan-file.ts';
 import { runUpkeepGuarded } from './upkeep-guard.ts';
 
 /** Runs `quorate upkeep`. Exits with 1 if a task failed. */
-export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<ExitCode> {
+export async function upkeepCommand(context: Context, given: Options<'upkeep'>): Promise<CommandResult> {
   refuseMixtures(given);
   const installation = await findHostInstallation(context);
   if (context.environment[jobVariable] === accessJob) return endAccess(context, installation);
   if (installation !== undefined) return withoutCaller(() => upkeepOnHost(context, given, installation));
   const plan = await readPlanOrStandalone(context);
   if (given.uninstall === true) return uninstall(context, plan);
-  if (given.status === true) return showStatus(context, given, plan);
-  if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context, given);
+  if (given.status === true) return showStatus(context, plan);
+  if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context);
   const run = given.install === true ? install : runTasks;
-  const code = await runUpkeepGuarded(context, given, async () =>
-    run(context, given, await readPlanOrStandalone(context)),
+  // Print inside the guard, which may still ask or fail.
+  const exitCode = await runUpkeepGuarded(context, given, async () =>
+    printResult(context.terminal, given, await run(context, given, await readPlanOrStandalone(context))),
   );
   // Verify outside the guard, because it holds the lease on the hosts, which the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
-  return code;
+  return { exitCode };
 }
 
-async function endAccess(context: Context, installation: HostInstallation | undefined): Promise<ExitCode> {
+async function endAccess(context: Context, installation: HostInstallation | undefined): Promise<CommandResult> {
   if (installation === undefined)
     await (await import('../../../operations/upkeep/local-end-dates.ts')).endGrantsLocally(context);
   else {
     const { runAccessJob } = await import('../../../operations/upkeep/on-host/access.ts');
     await runAccessJob(installation, { ...context, did: (text) => context.terminal.result(text) });
   }
-  return exitCodes.done;
+  return {};
 }
 
-async function skipRun({ terminal, dir }: Context, { json }: Options<'upkeep'>): Promise<ExitCode> {
-  if (json === true) terminal.json({ tasks: await readUpkeepResults(dir) });
-  else terminal.result('nothing is due');
-  return exitCodes.done;
-}
+const skipRun = ({ terminal, dir }: Context): CommandResult => ({
+  json: async () => ({ tasks: await readUpkeepResults(dir) }),
+  text: () => terminal.result('nothing is due'),
+});
 
-async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
+async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<CommandResult> {
   const { terminal } = context;
-  const isJson = given.json === true;
   let isQuiet = true;
   const listener: UpkeepListener = {
     did: (text) => {
       isQuiet = false;
-      if (!isJson) terminal.finding(text);
+      if (given.json !== true) terminal.finding(text);
     },
     failed: (task, error) => {
       isQuiet = false;
@@ -103,17 +103,21 @@ async function runTasks(context: Context, given: Options<'upkeep'>, plan: Plan):
     },
   };
   const results = await runUpkeep(openWorkspace(context, plan), listener, { isManual: terminal.isOnScreen });
-  if (isJson) terminal.json({ tasks: results });
-  else if (isQuiet && Object.values(results).every(({ warnings = [] }) => warnings.length === 0))
-    terminal.result('nothing is due');
-  return codeOf(results);
+  return {
+    json: () => ({ tasks: results }),
+    text() {
+      if (isQuiet && Object.values(results).every(({ warnings = [] }) => warnings.length === 0))
+        terminal.result('nothing is due');
+    },
+    exitCode: codeOf(results),
+  };
 }
 
 async function upkeepOnHost(
   context: Context,
   given: Options<'upkeep'>,
   installation: HostInstallation,
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { terminal } = context;
   const settings = installation.upkeep;
   if (settings === undefined || given.install || given.uninstall || given.status || given.json || given.identity)
@@ -129,7 +133,7 @@ async function upkeepOnHost(
     did: (text: string) => terminal.result(text),
     failed: (error: unknown) => void reportError(terminal, error),
   };
-  return (await runHostUpkeep(job)) ? exitCodes.done : exitCodes.failed;
+  return { exitCode: (await runHostUpkeep(job)) ? exitCodes.done : exitCodes.failed };
 }
 
 /** Adds the task's name to an error. Unexpected errors (bugs) are returned unchanged. */
@@ -151,7 +155,7 @@ function refuseMixtures(given: Options<'upkeep'>): void {
   throw usageError('--ca-passphrase-file needs --install', `${command('upkeep --ca-passphrase-fd 3')} 3< FILE`);
 }
 
-async function install(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
+async function install(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<CommandResult> {
   const { terminal, dir } = context;
   const passphraseFile = resolveOptionalPath(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
@@ -187,7 +191,7 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
       `without that file, upkeep starts failing 30 days before a certificate expires; ${command('cert renew')} prompts for the passphrase`,
     );
   }
-  return exitCodes.done;
+  return {};
 }
 
 /**
@@ -261,34 +265,38 @@ async function checkPassphraseFile(path: string, dir: string): Promise<void> {
   await (await openAuthority(join(dir, pkiFolder), passphrase)).close();
 }
 
-async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<ExitCode> {
+async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<CommandResult> {
   const removed = hasSystemd() && (await removeTimer(plan, dir));
   await clearUpkeepResults(dir);
   terminal.result(removed ? `removed ${timerUnitName(plan)}` : `there is no ${timerUnitName(plan)}`);
   if (!hasSystemd())
     leaveStep(terminal, 'this machine does not run systemd; remove the line for upkeep with crontab -e');
-  return exitCodes.done;
+  return {};
 }
 
-async function showStatus({ terminal, dir, now }: Context, given: Options<'upkeep'>, plan: Plan): Promise<ExitCode> {
+async function showStatus({ terminal, dir, now }: Context, plan: Plan): Promise<CommandResult> {
   const results = await readUpkeepResults(dir);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
-  if (given.json !== true && rows.length === 0) terminal.result('quorate upkeep has not run yet');
-  else if (given.json !== true) terminal.table([['TASK', 'LAST RUN', 'RESULT'], ...rows]);
   const next = await nextTimerRun(plan, dir);
   const nextText = next === undefined ? undefined : formatIsoSeconds(next);
   const isInstalled = hasSystemd() && (await hasTimer(plan, dir));
-  if (given.json === true) terminal.json({ tasks: results, next: nextText ?? null });
-  else if (!isInstalled && !hasSystemd())
-    terminal.say('this machine has no systemd; crontab -l shows whether cron runs it');
-  else if (!isInstalled) terminal.say(`no timer is installed: ${command('upkeep --install')}`);
-  else if (nextText !== undefined) terminal.say(`next run ${nextText}`);
   const problem = isInstalled ? await findTimerProblem(plan, dir) : undefined;
-  if (problem !== undefined) {
-    terminal.warn(problem.what);
-    terminal.hint(problem.hint ?? command('upkeep --install'));
-  }
-  return (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results);
+  return {
+    json: () => ({ tasks: results, next: nextText ?? null }),
+    text() {
+      if (rows.length === 0) terminal.result('quorate upkeep has not run yet');
+      else terminal.table([['TASK', 'LAST RUN', 'RESULT'], ...rows]);
+      if (!hasSystemd()) terminal.say('this machine has no systemd; crontab -l shows whether cron runs it');
+      else if (!isInstalled) terminal.say(`no timer is installed: ${command('upkeep --install')}`);
+      else if (nextText !== undefined) terminal.say(`next run ${nextText}`);
+    },
+    afterwards() {
+      if (problem === undefined) return;
+      terminal.warn(problem.what);
+      terminal.hint(problem.hint ?? command('upkeep --install'));
+    },
+    exitCode: (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results),
+  };
 }
 
 function resultText({ ranAt, errors, warnings = [], last }: UpkeepResult): string {

@@ -14,7 +14,7 @@ import {
 } from '../../../../access/matrix.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { matrixPage } from '../../../../portal/pages/status-page.ts';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
 import { didYouMean } from '../../../../util/nearest.ts';
@@ -28,33 +28,36 @@ import { findPlan } from '../plan-file.ts';
 import { withStore } from '../store-connection.ts';
 
 /** Runs `quorate access export`. Exits with 1 if the file can't express all users, roles and permissions. */
-export async function exportAccess(context: Context, given: Options<'access export'>): Promise<ExitCode> {
+export async function exportAccess(context: Context, given: Options<'access export'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   const access = await withStore(context, given, ({ client }) => readAccess(client, signal));
   const { declared, leftOut } = toAccessDeclaration(access);
   const text = printDeclaration(declared);
-  if (given.json === true) terminal.json({ access: declared, leftOut });
-  else terminal.result(text.trimEnd());
-  for (const each of leftOut) terminal.say(`warning: ${each}`);
-  const isRead = isReadAgain(terminal, text);
+  const refusal = findRefusal(text);
   const counts = `${pluralize(declared.roles.length, 'role')}, ${pluralize(declared.users.length, 'user')}`;
-  terminal.say(`${counts}; passwords are not included, because the store does not reveal them`);
-  return isRead && leftOut.length === 0 ? exitCodes.done : exitCodes.failed;
+  return {
+    json: () => ({ access: declared, leftOut }),
+    text: () => terminal.result(text.trimEnd()),
+    afterwards() {
+      for (const each of leftOut) terminal.say(`warning: ${each}`);
+      if (refusal !== undefined) {
+        for (const finding of refusal.findings) printPlanFinding(terminal, finding);
+        terminal.say('access plan will refuse this file: rename these in the store, or remove them from the file');
+      }
+      terminal.say(`${counts}; passwords are not included, because the store does not reveal them`);
+    },
+    exitCode: refusal === undefined && leftOut.length === 0 ? exitCodes.done : exitCodes.failed,
+  };
 }
 
-/**
- * Whether `access plan` would accept the exported file; prints the errors if not. The store may have names that a plan
- * does not allow.
- */
-function isReadAgain(terminal: Terminal, text: string): boolean {
+/** Returns why `access plan` would refuse the exported file. The store may have names that a plan does not allow. */
+function findRefusal(text: string): WizardError | undefined {
   try {
     parseAccessDeclaration(text, 'export');
-    return true;
+    return undefined;
   } catch (error) {
-    if (!(error instanceof WizardError)) throw error;
-    for (const finding of error.findings) printPlanFinding(terminal, finding);
-    terminal.say('access plan will refuse this file: rename these in the store, or remove them from the file');
-    return false;
+    if (error instanceof WizardError) return error;
+    throw error;
   }
 }
 

@@ -25,7 +25,7 @@ import { watchAccess } from '../../../../operations/credentials/observe.ts';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../../operations/credentials/reconcile-report.ts';
 import { verifyEndedCredentials } from '../../../../operations/credentials/verify.ts';
 import type { Plan } from '../../../../plan/plan.ts';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
@@ -40,17 +40,21 @@ import { trackOpenWatches } from './open-watches.ts';
 import { prepareAccessPart } from './part.ts';
 import { formatChangeCounts, showChanges } from './show.ts';
 
-export async function accessPlanCommand(session: Context, given: Options<'access plan'>): Promise<ExitCode> {
+export async function accessPlanCommand(session: Context, given: Options<'access plan'>): Promise<CommandResult> {
   const context = isOfDir(given) ? await withEditedPlan(session, [['access']]) : session;
   const { terminal, signal } = context;
   const { declared, own } = await readDeclaration(context, given);
   return withStore(context, given, async (store) => {
     const { changes, stepCount: steps } = await compareDeclaration(context, given, { declared, own }, store);
-    if (given.json === true) terminal.json({ authIsOn: store.authIsOn, changes, steps });
-    else showChanges(terminal, changes);
-    terminal.say(`users and roles: ${formatChangeCounts(changes)}`);
-    if (!store.authIsOn) terminal.say(await authOff(store.client, given, signal));
-    return steps === 0 ? exitCodes.done : exitCodes.pending;
+    return {
+      json: () => ({ authIsOn: store.authIsOn, changes, steps }),
+      text: () => showChanges(terminal, changes),
+      footer: [
+        `users and roles: ${formatChangeCounts(changes)}`,
+        ...(store.authIsOn ? [] : [await authOff(store.client, given, signal)]),
+      ],
+      exitCode: steps === 0 ? exitCodes.done : exitCodes.pending,
+    };
   });
 }
 

@@ -8,6 +8,7 @@ import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import { pluralize } from '../../../../util/format.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
 
 export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => ({
   name: entry.name,
@@ -23,13 +24,13 @@ export const inventoryEntryJson = (entry: InventoryEntry, now: Date): object => 
   next: needsRenewal(entry) ? entry.next : undefined,
 });
 
-/** For monitoring: prints the state of each certificate, and writes metrics for Prometheus. */
+/** For monitoring: reports the state of each certificate, and writes metrics for Prometheus. */
 export async function checkCertificates(
   context: Context,
   given: Options<'cert renew'>,
   plan: Plan,
   inventory: readonly InventoryEntry[],
-): Promise<ExitCode> {
+): Promise<CommandResult> {
   const { terminal, dir, now } = context;
   const at = now();
   const entries = inventory.toSorted((a, b) => Number(b.kind === 'file') - Number(a.kind === 'file'));
@@ -45,19 +46,25 @@ export async function checkCertificates(
     ];
     await replaceFile(metricsFile, metrics.join(''), 0o644);
   }
-  if (given.json === true) terminal.json({ certificates: entries.map((each) => inventoryEntryJson(each, at)) });
-  else {
-    terminal.table(
-      entries.map(({ name, standing, certificate, reason = '' }) => [
-        name,
-        standing,
-        certificate === undefined ? reason : `${pluralize(daysLeft(certificate, at), 'day')} left`,
-      ]),
-    );
-    // Omit the hints when writing metrics, because an hourly cron job would mail them every time.
-    if (metricsFile === undefined)
-      for (const next of new Set(entries.filter(needsRenewal).map((each) => each.next))) terminal.hint(next);
-  }
+  return {
+    json: () => ({ certificates: entries.map((each) => inventoryEntryJson(each, at)) }),
+    text() {
+      terminal.table(
+        entries.map(({ name, standing, certificate, reason = '' }) => [
+          name,
+          standing,
+          certificate === undefined ? reason : `${pluralize(daysLeft(certificate, at), 'day')} left`,
+        ]),
+      );
+      // Omit the hints when writing metrics, because an hourly cron job would mail them every time.
+      if (metricsFile === undefined)
+        for (const next of new Set(entries.filter(needsRenewal).map((each) => each.next))) terminal.hint(next);
+    },
+    exitCode: exitCodeOf(entries),
+  };
+}
+
+function exitCodeOf(entries: readonly InventoryEntry[]): ExitCode {
   const standings = entries.filter(({ advisory }) => advisory !== true).map(({ standing }) => standing);
   if (standings.some((standing) => standing !== 'current' && standing !== 'due')) return exitCodes.failed;
   return standings.includes('due') ? exitCodes.pending : exitCodes.done;

@@ -27,31 +27,35 @@ import { pluralize } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import type { Fact } from '../../layout.ts';
-import { printSummary } from '../../result.ts';
+import { type CommandResult, printResult } from '../../result.ts';
 import { readPlanOrStandalone } from '../plan-file.ts';
 import { checkCertificates, inventoryEntryJson } from './check.ts';
 import { refusePendingKeyTypes } from './pending-edits.ts';
 
-export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<ExitCode> {
-  const { renewed, code } = await renewAndReport(context, given);
+export async function certRenewCommand(context: Context, given: Options<'cert renew'>): Promise<CommandResult> {
+  const { renewed, result } = await renewInDir(context, given);
   suggestNextSteps(context, renewed);
-  return code;
+  return result;
 }
 
-/**
- * Renews certificates and prints the result.
- * @returns The exit code, and the renewed certificates, whose copies elsewhere are now outdated.
- */
 export async function renewAndReport(
   context: Context,
   given: Options<'cert renew'>,
-): Promise<{ readonly code: ExitCode; readonly renewed: readonly ManagedCertificate[] }> {
+): Promise<{ readonly code: ExitCode }> {
+  return { code: await printResult(context.terminal, given, (await renewInDir(context, given)).result) };
+}
+
+/** Returns the command's result, and the renewed certificates, whose copies elsewhere are now outdated. */
+export async function renewInDir(
+  context: Context,
+  given: Options<'cert renew'>,
+): Promise<{ readonly result: CommandResult; readonly renewed: readonly ManagedCertificate[] }> {
   const { terminal } = context;
   const workspace = openWorkspace(context, await readPlanOrStandalone(context));
   const listed = await listRenewable(workspace);
   if (given.check === true) {
     const inventory = await inspectCertificates(workspace, listed, given.names ?? []);
-    return { code: await checkCertificates(context, given, workspace.plan, inventory), renewed: [] };
+    return { result: await checkCertificates(context, given, workspace.plan, inventory), renewed: [] };
   }
 
   if (given.newKey === true) await refusePendingKeyTypes(workspace);
@@ -62,18 +66,24 @@ export async function renewAndReport(
     ? previewRenewal(workspace, planned)
     : await renewCertificates(workspace, planned, daysOf(given));
 
-  if (given.json === true) terminal.json(await renewalJson(workspace, planned, renewal));
-  else for (const row of expiryRows(renewal)) terminal.resultForScripts(row.join('  '));
   for (const line of formatWarnings(planned.remaining)) terminal.warn(line);
   if (!dryRun && planned.newKey) suggestRevocation(context, await findCertificatesOfOldKeys(workspace, planned));
   if (!dryRun) suggestInstallers(context, workspace, planned.files);
-  const code = printSummary(terminal, {
-    headline: summary(planned, workspace.plan, dryRun),
-    isDone: !dryRun && expiryRows(renewal).length > 0,
-    facts: expiryRows(renewal),
-    verifications: renewal.verifications,
-  });
-  return { code: renewal.onHosts === undefined ? exitCodes.pending : code, renewed: dryRun ? [] : planned.files };
+  const rows = expiryRows(renewal);
+  const result: CommandResult = {
+    json: () => renewalJson(workspace, planned, renewal),
+    text() {
+      for (const row of rows) terminal.resultForScripts(row.join('  '));
+    },
+    summary: {
+      headline: summary(planned, workspace.plan, dryRun),
+      isDone: !dryRun && rows.length > 0,
+      facts: rows,
+      verifications: renewal.verifications,
+    },
+    ...(renewal.onHosts === undefined && { exitCode: exitCodes.pending }),
+  };
+  return { result, renewed: dryRun ? [] : planned.files };
 }
 
 function parseRequest({ names = [], all, newKey, metricsFile }: Options<'cert renew'>): RenewalRequest {

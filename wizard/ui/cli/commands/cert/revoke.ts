@@ -14,7 +14,6 @@ import type { EndedCredentials } from '../../../../operations/credentials/end.ts
 import { endCredentials } from '../../../../operations/credentials/end.ts';
 import type { Credential } from '../../../../operations/credentials/list.ts';
 import { reportCrlDistribution } from '../../../../operations/deliver-certificates.ts';
-import type { ExitCode } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import {
   unknownChoiceFinding,
@@ -39,7 +38,7 @@ function parseReason({ reason = 'unspecified' }: Options<'cert revoke'>): Revoca
   throw usageErrorFromFindings([unknownChoiceFinding('--reason', reason, revocationReasons)]);
 }
 
-export async function certRevokeCommand(context: Context, given: Options<'cert revoke'>): Promise<ExitCode> {
+export async function certRevokeCommand(context: Context, given: Options<'cert revoke'>): Promise<CommandResult> {
   const { terminal } = context;
   const reason = parseReason(given);
   const workspace = openWorkspace(context, await readPlanOrStandalone(context));
@@ -47,19 +46,19 @@ export async function certRevokeCommand(context: Context, given: Options<'cert r
   await review(context, given, planned);
   terminal.holdMessages();
   const ended = await endCredentials(workspace, planned.selection);
+  // Scripts get the serial numbers even if the upload or the verification is interrupted.
   if (given.json !== true) for (const serial of ended.result) terminal.resultForScripts(serial);
-  return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
-    if (given.json === true)
-      terminal.json({
-        reason,
-        revoked: ended.result,
-        listed: ended.listed,
-        delivered: ended.delivered.map(({ path }) => path),
-        stillWorks,
-        verifications: verificationsJson(verifications),
-      });
-    return { ...headlineOf(planned, ended), notes: await notesOf(workspace, planned, stillWorks) };
-  });
+  return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => ({
+    json: () => ({
+      reason,
+      revoked: ended.result,
+      listed: ended.listed,
+      delivered: ended.delivered.map(({ path }) => path),
+      stillWorks,
+      verifications: verificationsJson(verifications),
+    }),
+    summary: { ...headlineOf(planned, ended), notes: await notesOf(workspace, planned, stillWorks) },
+  }));
 }
 
 /** Lists the certificates, and asks for confirmation. */

@@ -24,7 +24,7 @@ import { formatNames } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { confirmChange } from '../../prompts/ask.ts';
-import { type CommandResult, printSummary } from '../../result.ts';
+import type { CommandResult } from '../../result.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { readPlan } from '../plan-file.ts';
 import { refusePendingAdminRemovals, refusePendingKeyTypes, withCaEdits } from './pending-edits.ts';
@@ -98,17 +98,21 @@ export async function rotateCa(session: Context, given: Options<'cert rotate-ca'
   }).finally(async () => {
     if ((await readProgress()) !== before) await recordApplied(context);
   });
-  if (given.json === true) terminal.json({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
-  if (!over) {
-    printSummary(terminal, { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false });
-    terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
-    terminal.next('then reject certificates of the old CA', command('cert rotate-ca --finish'));
-    // The first stage is all that a run without --finish was asked for.
-    return { exitCode: given.finish === true ? exitCodes.pending : exitCodes.done };
-  }
-  if ((await readProgress()) === before) return { summary: { headline: 'nothing changed', isDone: false } };
+  const json = async () => ({ ...(await stateJson(dir)), over, ...(lockedOut && { lockedOut }) });
+  if (!over)
+    return {
+      json,
+      summary: { headline: 'the rotation of the CA has begun, and is not finished yet', isDone: false },
+      async afterwards() {
+        terminal.checklist('Before you finish the rotation', await clientRotationInstructions(plan, context));
+        terminal.next('then reject certificates of the old CA', command('cert rotate-ca --finish'));
+      },
+      // The first stage is all that a run without --finish was asked for.
+      exitCode: given.finish === true ? exitCodes.pending : exitCodes.done,
+    };
+  if ((await readProgress()) === before) return { json, summary: { headline: 'nothing changed', isDone: false } };
   const notes = hadNewKeys ? afterLeakLines(usersOf(plan).filter(({ name }) => leaked.has(name))) : [];
-  return { summary: { headline: 'replaced the CA', notes } };
+  return { json, summary: { headline: 'replaced the CA', notes } };
 }
 
 async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate-ca'>): Promise<void> {

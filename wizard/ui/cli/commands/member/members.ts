@@ -14,14 +14,14 @@ import { applicationOf } from '../../../../plan/applications.ts';
 import { clientUrl, hasHostUpkeep, isFilesOnly, kitUsersOf, type Member, type Plan } from '../../../../plan/plan.ts';
 import { memberNameRule } from '../../../../plan/rules.ts';
 import { checkEach } from '../../../../util/errors/check-each.ts';
-import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { confirmChange } from '../../prompts/ask.ts';
 import { canDeployOverSsh } from '../../prompts/offers.ts';
-import { type CommandResult, printSummary, type Summary } from '../../result.ts';
+import { type CommandResult, printSummary } from '../../result.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.ts';
 import { readPlan, readWorkspace } from '../plan-file.ts';
@@ -75,15 +75,18 @@ async function readNewMembers(
 }
 
 /** `quorate member add`. It stops at a learner that the user has to start, because a cluster takes only one. */
-export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<ExitCode> {
+export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<CommandResult> {
   const { terminal } = context;
   const before = await readPlan(context);
   const listed = parseMemberList(before, given.names);
   const members = await readNewMembers(context, before, listed);
   const states: { readonly name: string; readonly state: JoinOutcome }[] = [];
   let hasNewEndpoints = false;
+  let result: CommandResult = {};
   for (const [at, member] of members.entries()) {
     const { name } = member;
+    // Report each member before the next one joins, which takes time and may fail.
+    if (result.summary !== undefined) printSummary(terminal, result.summary);
     terminal.holdMessages();
     const { outcome, wasVoter } = await addMember(await readWorkspace(context), member, membershipOptions(given));
     states.push({ name, state: outcome });
@@ -92,15 +95,11 @@ export async function addMemberCommand(context: Context, given: Options<'member 
     const isLast = outcome !== 'voter' || at === members.length - 1;
     if (isLast && hasNewEndpoints) await printNewEndpoints(context, before);
     const repeat = listed.length > 1 ? given.names : [name, String(listed[at]?.address ?? member.host)];
-    const adding = { name, outcome, isJson: given.json === true, repeat: command('member add', ...repeat) };
-    printSummary(
-      terminal,
-      wasVoter ? { headline: `${name} is a voter already` } : await describeAdding(context, adding),
-    );
+    const adding = { name, outcome, repeat: command('member add', ...repeat) };
+    result = wasVoter ? { summary: { headline: `${name} is a voter already` } } : await describeAdding(context, adding);
     if (isLast) break;
   }
-  if (given.json === true) terminal.json(members.length === 1 ? { ...states[0] } : { members: states });
-  return states.every(({ state }) => state === 'voter') ? exitCodes.done : exitCodes.pending;
+  return { ...result, json: () => (members.length === 1 ? { ...states[0] } : { members: states }) };
 }
 
 const membershipOptions = (given: Omit<Options<'member add'>, 'names'>): MembershipOptions => ({
@@ -129,58 +128,52 @@ export async function warnOfTimerObstacles(context: Context, plan: Plan, names: 
   }
 }
 
-function conclude({ terminal }: Context, result: Summary): ExitCode {
-  printSummary(terminal, result);
-  return result.isDone === false ? exitCodes.pending : exitCodes.done;
-}
-
 interface Adding {
   readonly name: string;
   readonly outcome: JoinOutcome;
   /** The command that promotes a learner once it runs. */
   readonly repeat: string;
-  readonly isJson: boolean;
   readonly isReplaced?: boolean;
 }
 
-/** Returns the command's summary. For a learner, it also suggests how to start and promote it. */
+/** Describes a new member. For a learner, it suggests how to start and promote it, and the exit code is 2. */
 async function describeAdding(
   context: Context,
-  { name, outcome, repeat, isJson, isReplaced = false }: Adding,
-): Promise<Summary> {
+  { name, outcome, repeat, isReplaced = false }: Adding,
+): Promise<CommandResult> {
   const { terminal } = context;
   const plan = await readPlan(context);
   await warnOfTimerObstacles(context, plan, [name]);
   const member = plan.members.find((each) => each.name === name);
   if (outcome === 'voter') {
     const headline = `${name} has joined the cluster as a voter${member === undefined ? '' : `, at ${clientUrl(member)}`}`;
-    return { headline };
+    return { summary: { headline } };
   }
   if (plan.cluster.engine === 'etcd')
     terminal.say(
       'promote it without waiting until it is healthy: on an idle cluster, etcd may need the promotion for that',
     );
   if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
-  if (member !== undefined) await suggestStart(context, plan, member, { isReplaced, isJson });
+  const line = member && (await suggestStart(context, plan, member, isReplaced));
   terminal.next('promote it to a voter', repeat);
-  return { headline: `${name} was added as a learner, and has to be started`, isDone: false };
+  return {
+    ...(line !== undefined && { text: () => terminal.resultForScripts(line) }),
+    summary: { headline: `${name} was added as a learner, and has to be started`, isDone: false },
+    exitCode: exitCodes.pending,
+  };
 }
 
-async function suggestStart(
-  context: Context,
-  plan: Plan,
-  member: Member,
-  { isReplaced, isJson }: { readonly isReplaced: boolean; readonly isJson: boolean },
-): Promise<void> {
+/** Suggests the command that installs and starts a member, and returns it. */
+async function suggestStart(context: Context, plan: Plan, member: Member, isReplaced: boolean): Promise<string> {
   const { terminal, dir } = context;
   const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
   const line = runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd);
-  if (!isJson) terminal.resultForScripts(line);
   terminal.next(`start ${member.name} on its host`, ...line.split('\n'));
+  return line;
 }
 
 /** `quorate member remove` */
-export async function removeMemberCommand(context: Context, given: Options<'member remove'>): Promise<void> {
+export async function removeMemberCommand(context: Context, given: Options<'member remove'>): Promise<CommandResult> {
   const { terminal } = context;
   const name = given.name;
   await requireConfirmation(
@@ -194,7 +187,6 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   terminal.holdMessages();
   const removal = await removeMember(openWorkspace(context, plan), name);
   const { revoked, data, wasLive } = removal;
-  if (given.json === true) terminal.json({ name, wasLive, revoked, data });
   if (revoked.length > 0) terminal.detail(`revoked ${revoked.join(', ')}`);
   if (data !== undefined) terminal.say(`moved its data to ${data}; you can delete it`);
   if (hasHostUpkeep(plan) && wasLive)
@@ -202,11 +194,14 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
       `the backups in ${hostUpkeepSettings(plan).backups.folder} stay on its host, and are no longer listed`,
     );
   await printNewEndpoints(context, plan);
-  printSummary(terminal, {
-    headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster`,
-  });
-  // The confirmation covers the revocation, which has no effect until the other hosts have it.
-  await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
+  return {
+    json: () => ({ name, wasLive, revoked, data }),
+    summary: { headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster` },
+    async afterwards() {
+      // The confirmation covers the revocation, which has no effect until the other hosts have it.
+      await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
+    },
+  };
 }
 
 /**
@@ -219,7 +214,7 @@ function checkName(name: string): void {
 }
 
 /** `quorate member replace` */
-export async function replaceMemberCommand(context: Context, typed: Options<'member replace'>): Promise<ExitCode> {
+export async function replaceMemberCommand(context: Context, typed: Options<'member replace'>): Promise<CommandResult> {
   const given = { ...typed, ...parseMemberArguments(typed) };
   const name = given.name;
   const plan = await readPlan(context);
@@ -241,12 +236,10 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
     onRestored: (result) => sayRestoredState(context.terminal, result),
   });
   if (isRolledBack) await reconcileUsersAndReport(await readWorkspace(context));
-  const isJson = given.json === true;
-  if (isJson) context.terminal.json({ name, state: added });
   const repeat = command('member replace', name, given.address ?? member.host);
-  const result = await describeAdding(context, { name, outcome: added, repeat, isJson, isReplaced: true });
+  const result = await describeAdding(context, { name, outcome: added, repeat, isReplaced: true });
   if (!plan.members.map(clientUrl).includes(clientUrl(member))) await printNewEndpoints(context, plan);
-  return conclude(context, result);
+  return { ...result, json: () => ({ name, state: added }) };
 }
 
 /** @throws {@link WizardError} `usage` without a terminal to confirm on, `cancelled` */

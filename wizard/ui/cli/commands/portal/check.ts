@@ -22,6 +22,7 @@ import { quoteIfNeeded } from '../../../../util/format.ts';
 import { manualPath } from '../../../../version.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
 import { readPlan, withEditedPlan } from '../plan-file.ts';
 
 const waitMs = 10 * 60_000;
@@ -30,7 +31,7 @@ const waitMs = 10 * 60_000;
  * Runs `quorate portal check`, which signs in with the plan's SSO settings even if they are not applied yet. It changes
  * nothing.
  */
-export async function checkSsoCommand(context: Context, given: Options<'portal check'>): Promise<void> {
+export async function checkSsoCommand(context: Context, given: Options<'portal check'>): Promise<CommandResult> {
   const plan = await readPlan(await withEditedPlan(context));
   const settings = plan.portal?.signIn;
   if (plan.portal === undefined || settings === undefined)
@@ -68,7 +69,7 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
     hint = `${manualPath('how-to/single-sign-on')} lists the settings`;
     context.terminal.say(`this redirect URI has to be registered there: ${callback}`);
     const account = await signIn(context, provider, lines, false);
-    await report(
+    const result = await describeAccount(
       context,
       given,
       plan,
@@ -76,17 +77,19 @@ export async function checkSsoCommand(context: Context, given: Options<'portal c
       provider,
       account.needsConsent ? await signIn(context, provider, lines, true) : account,
     );
+    return { ...result, failure: withReason(result.failure, hint) };
   } catch (error) {
-    // Show the detailed reason, which the portal itself would only log.
-    if (!(error instanceof WizardError) || error.details.reason === undefined) throw error;
-    throw new WizardError(error.code, String(error.details.reason), {
-      hint,
-      cause: error,
-    });
+    throw withReason(error, hint);
   } finally {
     input.close();
     process.stdin.destroy();
   }
+}
+
+/** Shows an error's detailed reason, which the portal itself would only log. */
+function withReason(error: unknown, hint: string): unknown {
+  if (!(error instanceof WizardError) || error.details.reason === undefined) return error;
+  return new WizardError(error.code, String(error.details.reason), { hint, cause: error });
 }
 
 async function signIn(
@@ -112,15 +115,16 @@ async function signIn(
   return provider.finish(search, checks);
 }
 
-async function report(
+async function describeAccount(
   { terminal }: Context,
   given: Options<'portal check'>,
   plan: Plan,
   settings: SignInSettings,
   provider: OidcProvider,
   account: OidcAccount,
-): Promise<void> {
+): Promise<CommandResult> {
   const claims = claimsOf(account);
+  // Print the claims first, because they explain the errors that may follow.
   if (given.json !== true)
     for (const [name, value] of Object.entries(claims))
       terminal.result(`claim ${quoteIfNeeded(name)}: ${JSON.stringify(value)}`);
@@ -135,20 +139,24 @@ async function report(
   const refreshed =
     refreshToken === undefined ? undefined : await provider.refresh(subject, refreshToken, async () => {});
   const again = refreshed && groupsFromClaims(refreshed, settings, told.from);
-  if (given.json === true) terminal.json({ claims, user, groups: told.groups, roles, renews: refreshed !== undefined });
-  else {
-    terminal.result(`user: ${user}`);
-    terminal.result(`groups: ${told.groups.map(quoteIfNeeded).join(', ') || '(none)'}`);
-    terminal.result(`roles: ${roles.map(quoteIfNeeded).join(', ') || '(none)'}`);
-    terminal.result(`renewal: ${refreshed === undefined ? 'not possible' : 'works'}`);
-  }
-  if (refreshed === undefined)
-    terminal.warn(
-      'without a working refresh token, users have to sign in again for each certificate; check portal.signIn.scopes and parameters',
-    );
-  if (again !== undefined && 'unknown' in again)
-    terminal.warn(
-      `the portal can't check groups again (${again.unknown}), so users have to sign in for each certificate, or as often as portal.signIn.maxDays says`,
-    );
-  if (roles.length === 0) throw noAccessError(explainMissingRoles(user, told.groups, settings));
+  return {
+    json: () => ({ claims, user, groups: told.groups, roles, renews: refreshed !== undefined }),
+    text() {
+      terminal.result(`user: ${user}`);
+      terminal.result(`groups: ${told.groups.map(quoteIfNeeded).join(', ') || '(none)'}`);
+      terminal.result(`roles: ${roles.map(quoteIfNeeded).join(', ') || '(none)'}`);
+      terminal.result(`renewal: ${refreshed === undefined ? 'not possible' : 'works'}`);
+    },
+    afterwards() {
+      if (refreshed === undefined)
+        terminal.warn(
+          'without a working refresh token, users have to sign in again for each certificate; check portal.signIn.scopes and parameters',
+        );
+      if (again !== undefined && 'unknown' in again)
+        terminal.warn(
+          `the portal can't check groups again (${again.unknown}), so users have to sign in for each certificate, or as often as portal.signIn.maxDays says`,
+        );
+    },
+    failure: roles.length === 0 ? noAccessError(explainMissingRoles(user, told.groups, settings)) : undefined,
+  };
 }

@@ -4,7 +4,7 @@ import { synchronizePortal } from '../../../../access/records/synchronize.ts';
 import { deviceStatus, hasStoppedRenewing, renewalHintOf } from '../../../../certificates/inventory/devices.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { endCredentials } from '../../../../operations/credentials/end.ts';
-import { type ExitCode, WizardError } from '../../../../util/errors/errors.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { formatTimestamp, pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
@@ -80,7 +80,7 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
   return found;
 }
 
-export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<ExitCode> {
+export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<CommandResult> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given);
@@ -92,11 +92,16 @@ export async function deviceRevokeCommand(context: Context, given: Options<'devi
   );
   terminal.holdMessages();
   const ended = await endCredentials(openWorkspace(context, plan), { kind: 'device', device, reason: given.reason });
-  return concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => {
-    const json = { user: device.user, device: device.id, revoked: ended.result, stillWorks };
-    if (given.json === true) terminal.json({ ...json, verifications: verificationsJson(verifications) });
-    return {
+  return concludeRevocation(context, given, plan, ended, async ({ stillWorks, verifications }) => ({
+    json: () => ({
+      user: device.user,
+      device: device.id,
+      revoked: ended.result,
+      stillWorks,
+      verifications: verificationsJson(verifications),
+    }),
+    summary: {
       headline: `revoked the device ${title(device)}, with ${pluralize(ended.result.length, 'valid certificate')}`,
-    };
-  });
+    },
+  }));
 }

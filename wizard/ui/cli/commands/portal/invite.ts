@@ -107,8 +107,8 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
       printLinks(context, given, links, access, contact);
       explainBrowserWarning(context, given, contact);
       await explainReach(terminal, contact, isRunning);
-      if (failure !== undefined) throw failure;
     },
+    failure,
   };
 }
 

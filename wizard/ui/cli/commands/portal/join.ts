@@ -20,6 +20,7 @@ import { usageError } from '../../../../util/errors/usage.ts';
 import { pluralize, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
 import { readSecret } from '../../secret-input.ts';
 import {
   explainMissingClient,
@@ -37,7 +38,7 @@ const isWindows = process.platform === 'win32';
 
 type OpenedInvitation = EnrolmentOffer & { readonly id: string };
 
-export async function joinCommand(context: Context, given: Options<'join'>): Promise<void> {
+export async function joinCommand(context: Context, given: Options<'join'>): Promise<CommandResult> {
   const { terminal, signal } = context;
   const target = parseLink(given.link);
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
@@ -55,18 +56,23 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   warnOfWrongClock(context, offer);
   const kit = installed ?? (await fetchKit(context, given, target, offer, folder));
   await settle(folder);
+  // The kit is complete, whatever happens to the question and the test that follow.
   if (given.json !== true) terminal.result(folder);
 
   const validity = pluralize(offer.days, 'day');
   const isRenewable = offer.renewable !== false;
   const scheduling = isGuided && isRenewable ? await offerRenewal(context, folder, validity) : 'not-tried';
   const connected = await testConnection(context, folder, cluster);
-  if (given.json === true) terminal.json({ name, cluster, folder, access, connected });
-  terminal.done(`${scheduling === 'scheduled' ? 'it renews automatically' : `valid for ${validity}`}; next:`);
-  terminal.sayCommands(await firstCommands(kit, folder));
-  await explainMissingClient(terminal);
-  if (isRenewable) explainRenewal(terminal, folder, scheduling);
-  else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
+  return {
+    json: () => ({ name, cluster, folder, access, connected }),
+    async afterwards() {
+      terminal.done(`${scheduling === 'scheduled' ? 'it renews automatically' : `valid for ${validity}`}; next:`);
+      terminal.sayCommands(await firstCommands(kit, folder));
+      await explainMissingClient(terminal);
+      if (isRenewable) explainRenewal(terminal, folder, scheduling);
+      else terminal.warn('your provider allows no renewal: sign in again when the certificate has expired');
+    },
+  };
 }
 
 function parseLink(link: string): PortalAddress {
@@ -141,17 +147,21 @@ async function joinWithToken(
   { terminal, signal }: Context,
   given: Options<'join'>,
   target: PortalAddress,
-): Promise<void> {
+): Promise<CommandResult> {
   if ('id' in target) throw usageError("a token requires the portal's address, not an invitation link");
   const token = await readSecret(secretInput('OIDC token', '--token', given.tokenFd, given.tokenEnv), terminal);
   const folderOf = (name: string): string => resolve(given.out ?? name);
   const kit = await joinAsJob(target, token, folderOf, signal);
   const folder = folderOf(kit.name);
   await settle(folder);
-  if (given.json === true) terminal.json({ name: kit.name, folder });
-  else terminal.result(folder);
-  terminal.done(`signed in as ${kit.name}; next:`);
-  terminal.sayCommands(await firstCommands(kit, folder));
+  return {
+    json: () => ({ name: kit.name, folder }),
+    text: () => terminal.result(folder),
+    async afterwards() {
+      terminal.done(`signed in as ${kit.name}; next:`);
+      terminal.sayCommands(await firstCommands(kit, folder));
+    },
+  };
 }
 
 /** Submits the invitation's code, and returns the portal's offer. Asks again if the code was mistyped at the prompt. */

@@ -5,6 +5,7 @@ import { portalPlacementAdvice } from '../../../../operations/portal/placement.t
 import type { Plan } from '../../../../plan/plan.ts';
 import { Portal } from '../../../../portal/server/portal.ts';
 import { servePortal } from '../../../../portal/server/server.ts';
+import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
@@ -12,9 +13,13 @@ import type { Context } from '../../command.ts';
 import { untilAborted } from '../end-signal.ts';
 
 /** Runs `quorate portal`, which serves until it receives a signal unless `--detach` or `--prepare` is given. */
-export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<void> {
+export async function runPortalCommand(context: Context, given: Options<'portal'>): Promise<ExitCode> {
+  await (given.detach === true ? detach : serve)(context, given);
+  return exitCodes.done;
+}
+
+async function serve(context: Context, given: Options<'portal'>): Promise<void> {
   const { terminal, now, signal } = context;
-  if (given.detach === true) return detach(context, given);
   const prepared = given.prepare === true || given.folder === undefined ? await prepare(context, given) : undefined;
   const ownFolder = join(context.dir, portalFolder(prepared?.plan.portal?.member));
   if (given.prepare === true) return terminal.result(ownFolder);

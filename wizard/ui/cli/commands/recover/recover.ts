@@ -26,7 +26,7 @@ import { usageError } from '../../../../util/errors/usage.ts';
 import { formatNames } from '../../../../util/format.ts';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { type CommandResult, printSummary, type Summary } from '../../result.ts';
+import type { CommandResult } from '../../result.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.ts';
 import { refuseOnHost } from '../on-host.ts';
@@ -51,7 +51,7 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
       'Quorate has not started these members, so it can only repair a full store',
       restoreByHandSteps({ plan }),
     );
-  const repairs = await recoverWithReview(context, given, plan, {
+  const { repairs, state } = await recoverWithReview(context, given, plan, {
     replacements: await readReplacements(context, plan, given),
     restores: given.backup !== undefined,
     async findBackup() {
@@ -69,13 +69,16 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
       if (given.dryRun !== true)
         await requireConfirmation(context, given, 'Take these steps?', 'these steps were not taken');
     },
-    describe: (state) => ({ headline: state }),
   }).finally(() => removeBackupCopies(dir));
   const { skipHashCheck, keepsUsers, bump } = parseRestoreChoices(given);
-  if ((skipHashCheck || keepsUsers || given.otherCluster === true || bump !== undefined) && !repairs.some(replacesData))
-    terminal.warn('the options for a restore have no effect, because no data is restored');
+  const hasRestoreOptions = skipHashCheck || keepsUsers || given.otherCluster === true || bump !== undefined;
   return {
     json: () => ({ problems: [...new Set(repairs.map(({ problem }) => problem))], isRepaired: given.dryRun !== true }),
+    ...(state !== undefined && { summary: { headline: state } }),
+    afterwards() {
+      if (hasRestoreOptions && !repairs.some(replacesData))
+        terminal.warn('the options for a restore have no effect, because no data is restored');
+    },
     exitCode: given.dryRun === true && repairs.length > 0 ? exitCodes.pending : exitCodes.done,
   };
 }
@@ -83,20 +86,21 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
 interface ReviewedRecovery extends Pick<RecoveryRequest, 'replacements' | 'restores' | 'findBackup' | 'onRestored'> {
   /** Shows a repair, and asks for confirmation. Reject to abort. */
   review(recovery: PlannedRecovery): Promise<void>;
-  /**
-   * Builds the command's summary.
-   * @param state - A sentence about the cluster's health after the recovery.
-   */
-  describe(state: string): Summary;
 }
 
-/** Runs each repair once it has been reviewed, and then verifies the cluster. Returns the repairs. */
+interface RecoveryOutcome {
+  readonly repairs: readonly PlannedRecovery[];
+  /** A sentence about the cluster's health afterwards. Missing if a dry run has found a problem. */
+  readonly state?: string;
+}
+
+/** Runs each repair once it has been reviewed, and then verifies the cluster. */
 export async function recoverWithReview(
   context: Context,
   given: Options<'recover'>,
   before: Plan,
-  { review, describe, ...request }: ReviewedRecovery,
-): Promise<readonly PlannedRecovery[]> {
+  { review, ...request }: ReviewedRecovery,
+): Promise<RecoveryOutcome> {
   const { terminal, dir } = context;
   const dryRun = given.dryRun === true;
   let restored: RestoreResult | undefined;
@@ -119,7 +123,7 @@ export async function recoverWithReview(
       },
     });
   const repairs = [...(await repair(before, request))];
-  if (dryRun && repairs.length > 0) return repairs;
+  if (dryRun && repairs.length > 0) return { repairs };
   const workspace = await readWorkspace(context);
   const { plan } = workspace;
   const verify = (): Promise<void> => verifyWrites(plan, { dir, ...waitOptions(context) });
@@ -145,8 +149,7 @@ export async function recoverWithReview(
   const state = repairs.length === 0 ? 'needs no recovery' : 'is healthy, and accepts writes';
   terminal.holdMessages();
   await printAddressChanges(context, before, plan);
-  printSummary(terminal, describe(`${plan.cluster.name} ${state}`));
-  return repairs;
+  return { repairs, state: `${plan.cluster.name} ${state}` };
 }
 
 /**

@@ -6,15 +6,14 @@ import {
   latestFirst,
   listHostBackups,
 } from '../../../../operations/recovery/backup-locations.ts';
-import type { ExitCode } from '../../../../util/errors/errors.ts';
 import { exitCodes } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { formatFileSize } from '../../../../util/format.ts';
-import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
 import { readPlan } from '../plan-file.ts';
 
-export async function snapshotListCommand(context: Context, { json }: Options<'snapshot list'>): Promise<ExitCode> {
+export async function snapshotListCommand(context: Context): Promise<CommandResult> {
   const { terminal, dir } = context;
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
@@ -31,12 +30,18 @@ export async function snapshotListCommand(context: Context, { json }: Options<'s
     error === undefined ? String(revision ?? 'unknown') : 'damaged',
     formatFileSize(bytes),
   ]);
-  if (json === true) terminal.json({ backups: entries, unreachable });
-  else if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
-  else if (unreachable.length > 0)
-    terminal.say(`not all hosts could be asked; ${command('status')} names the newest backup on a host`);
-  else terminal.say(`found no backup; ${command('upkeep')} saves one in ${backupFolder(plan, dir)}`);
-  for (const { error } of backups) if (error !== undefined) terminal.warn(error);
-  for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
-  return unreachable.length > 0 ? exitCodes.failed : exitCodes.done;
+  return {
+    json: () => ({ backups: entries, unreachable }),
+    text() {
+      if (rows.length > 0) terminal.table([['NAME', 'SAVED (UTC)', 'REVISION', 'SIZE'], ...rows]);
+      else if (unreachable.length > 0)
+        terminal.say(`not all hosts could be asked; ${command('status')} names the newest backup on a host`);
+      else terminal.say(`found no backup; ${command('upkeep')} saves one in ${backupFolder(plan, dir)}`);
+    },
+    afterwards() {
+      for (const { error } of backups) if (error !== undefined) terminal.warn(error);
+      for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
+    },
+    exitCode: unreachable.length > 0 ? exitCodes.failed : exitCodes.done,
+  };
 }

@@ -10,7 +10,7 @@ import { beginWork } from '../../../../util/errors/work.ts';
 import { pluralize, quoteIfNeeded } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { printSummary } from '../../result.ts';
+import type { CommandResult } from '../../result.ts';
 import type { Terminal } from '../../terminal.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { readPlan } from '../plan-file.ts';
@@ -51,7 +51,7 @@ export async function restorePrefix(
   given: Options<'snapshot restore'>,
   prefix: string,
   path: string,
-): Promise<void> {
+): Promise<CommandResult> {
   const { terminal, dir } = context;
   if (wholeStoreOptions.some((name) => given[name] !== undefined))
     throw usageError(
@@ -61,7 +61,7 @@ export async function restorePrefix(
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
-  await withRootClient(plan, dir, async (client) => {
+  return withRootClient(plan, dir, async (client) => {
     const planned = await planKeyRestore(workspace, client, request);
     const { revision, missing, skipped } = planned;
     await acceptOrigin(context, workspace, given, { file: request.file, path });
@@ -70,13 +70,14 @@ export async function restorePrefix(
     beginWork();
     const restored = missing.length > 0 ? await restoreKeys(workspace, client, request.file, missing) : 0;
     const recreated = missing.length - restored;
-    if (given.json === true)
-      terminal.json({
+    const notes = recreated > 0 ? [`${recreated} left alone, because clients have created them meanwhile`] : [];
+    return {
+      json: () => ({
         revision,
         restoredKeys: restored,
         skipped: { ...skipped, existing: skipped.existing + recreated },
-      });
-    const notes = recreated > 0 ? [`${recreated} left alone, because clients have created them meanwhile`] : [];
-    printSummary(terminal, { headline: `restored ${pluralize(restored, 'key')}`, isDone: restored > 0, notes });
+      }),
+      summary: { headline: `restored ${pluralize(restored, 'key')}`, isDone: restored > 0, notes },
+    };
   });
 }

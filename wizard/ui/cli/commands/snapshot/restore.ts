@@ -11,6 +11,7 @@ import { backupName } from '../../../../operations/recovery/backup-locations.ts'
 import {
   replacementTargets,
   restoreCluster,
+  type StepAfterRestore,
   withPlainSnapshot,
 } from '../../../../operations/recovery/restore-snapshot.ts';
 import {
@@ -22,14 +23,13 @@ import {
 } from '../../../../operations/restore/restore.ts';
 import type { EngineName } from '../../../../plan/plan.ts';
 import { engineNames } from '../../../../plan/values.ts';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { formatTimestamp, pluralize } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import type { Fact } from '../../layout.ts';
-import { printResult, printSummary } from '../../result.ts';
+import { type CommandResult, printResult, type Summary, withEarlyJson } from '../../result.ts';
 import type { Terminal } from '../../terminal.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { findPlan, readWorkspace } from '../plan-file.ts';
@@ -46,7 +46,10 @@ import {
 } from '../recovery-review.ts';
 import { restorePrefix } from './restore-prefix.ts';
 
-export async function snapshotRestoreCommand(context: Context, given: Options<'snapshot restore'>): Promise<ExitCode> {
+export async function snapshotRestoreCommand(
+  context: Context,
+  given: Options<'snapshot restore'>,
+): Promise<CommandResult> {
   const { terminal, signal } = context;
   const { prefix } = given;
   const choices = parseRestoreChoices(given);
@@ -56,22 +59,30 @@ export async function snapshotRestoreCommand(context: Context, given: Options<'s
     signal,
     progress: (done, whole) => terminal.progress(`restoring: ${Math.floor((100 * done) / Math.max(1, whole))} %`),
   });
-  if (given.dataDir !== undefined && prefix === undefined)
-    await restoreOneMember(context, given, optionsFor(given.file));
-  else
-    await withPlainSnapshot(await readWorkspace(context), given.file, await readIdentityOption(given), (file, path) =>
+  return withEarlyJson(async (setJson) => {
+    const onRestored = (result: RestoreResult): void => {
+      setJson(restoreJson(result));
+      sayRestored(terminal, given, result);
+    };
+    if (given.dataDir !== undefined && prefix === undefined)
+      return restoreOneMember(context, given, optionsFor(given.file), onRestored);
+    return withPlainSnapshot(await readWorkspace(context), given.file, await readIdentityOption(given), (file, path) =>
       prefix === undefined
-        ? restorePlannedMembers(context, { ...given, file: path }, optionsFor(file))
+        ? restorePlannedMembers(context, { ...given, file: path }, optionsFor(file), onRestored)
         : restorePrefix(context, { ...given, file }, prefix, path),
     );
-  return exitCodes.done;
+  });
 }
+
+/** Reports the data as soon as it is restored, because the members may then fail to start. */
+type OnRestored = (result: RestoreResult) => void;
 
 async function restoreOneMember(
   context: Context,
   given: Options<'snapshot restore'>,
   options: RestoreOptions,
-): Promise<void> {
+  onRestored: OnRestored,
+): Promise<CommandResult> {
   const { terminal } = context;
   if ((given.identity ?? given.etcd ?? given.node ?? given.program) !== undefined)
     throw usageError('--data-dir only unpacks a plain snapshot', 'omit the options for keys and programs');
@@ -81,24 +92,26 @@ async function restoreOneMember(
   const engine = engineOf(given) ?? (await findPlan(context))?.cluster.engine ?? 'included';
   terminal.holdMessages();
   const result = await restoreMember(engine, layout, options);
-  sayRestored(terminal, given, result);
-  printPrepared(terminal, options.file, result, [
+  onRestored(result);
+  const notes = [
     formatNotes[engine],
     `users and roles are those of the snapshot; once the cluster runs, ${command('bootstrap')} applies the plan`,
-  ]);
+  ];
+  return { summary: { ...describePrepared(terminal, options.file, result), notes } };
 }
 
-/** Prints the folders with the restored data, on which no member has been started yet. */
-function printPrepared(terminal: Terminal, file: string, result: RestoreResult, notes: readonly string[] = []): void {
-  const facts = result.targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]);
-  printSummary(terminal, { headline: `restored ${basename(file)} into these folders`, facts, notes });
-}
+/** Lists the folders with the restored data, on which no member has been started yet. */
+const describePrepared = (terminal: Terminal, file: string, { targets }: RestoreResult): Summary => ({
+  headline: `restored ${basename(file)} into these folders`,
+  facts: targets.map(({ name, dataDir }): Fact => [name, terminal.path(dataDir)]),
+});
 
 async function restorePlannedMembers(
   session: Context,
   given: Options<'snapshot restore'>,
   options: RestoreOptions,
-): Promise<void> {
+  onRestored: OnRestored,
+): Promise<CommandResult> {
   const context = await withNewIdentity(session);
   const { terminal } = context;
   const workspace = await readWorkspace(context);
@@ -106,6 +119,7 @@ async function restorePlannedMembers(
   if ((engineOf(given) ?? engine) !== engine)
     throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
   let restored: RestoreResult | undefined;
+  let replaced: CommandResult = {};
   const origin = await acceptOrigin(context, workspace, given, { file: options.file, path: given.file });
   terminal.holdMessages();
   const next = await restoreCluster(
@@ -113,29 +127,44 @@ async function restorePlannedMembers(
     { ...options, origin },
     {
       mayReplace: given.yes === true || terminal.interactive,
-      replaceData: () => replaceData(context, given, workspace, { ...options, origin }),
+      async replaceData() {
+        replaced = await replaceData(context, given, workspace, { ...options, origin }, onRestored);
+      },
       onRestored(result) {
         restored = result;
-        sayRestored(terminal, given, result);
+        onRestored(result);
       },
     },
   );
+  if (restored === undefined) return { ...replaced, afterwards: async () => void (await recordApplied(context)) };
   await recordApplied(context);
-  if (restored === undefined) return;
-  if (next === 'start') warnOfStaleTokens(terminal, restored);
-  printPrepared(terminal, given.file, restored);
-  if (next === 'start') terminal.next('to start the members on this data', workspace.runtime.texts.startRestored);
+  return concludePrepared(session, given, workspace, restored, next);
+}
+
+/** Reports data on which no member runs yet. It is deployed afterwards, unless the user starts the members. */
+function concludePrepared(
+  session: Context,
+  given: Options<'snapshot restore'>,
+  { runtime }: Workspace,
+  restored: RestoreResult,
+  next: StepAfterRestore,
+): CommandResult {
+  const { terminal } = session;
+  if (next === 'start') {
+    warnOfStaleTokens(terminal, restored);
+    terminal.next('to start the members on this data', runtime.texts.startRestored);
+  }
   suggestUndo(terminal, given, restored);
-  if (next === 'start') return;
-  const result = await (await import('../deploy.ts')).deployCommand(session, {
-    restore: true,
-    yes: given.yes,
-    etcd: given.etcd,
-    node: given.node,
-    program: given.program,
-  });
-  await printResult(terminal, {}, result);
-  warnOfStaleTokens(terminal, restored);
+  return {
+    summary: describePrepared(terminal, given.file, restored),
+    async afterwards() {
+      if (next === 'start') return;
+      const { deployCommand } = await import('../deploy.ts');
+      const { yes, etcd, node, program } = given;
+      await printResult(terminal, {}, await deployCommand(session, { restore: true, yes, etcd, node, program }));
+      warnOfStaleTokens(terminal, restored);
+    },
+  };
 }
 
 /** Formats a snapshot's date. Snapshots do not record one, so it comes from the file name or the modification time. */
@@ -150,7 +179,8 @@ async function replaceData(
   given: Options<'snapshot restore'>,
   workspace: Workspace,
   options: RestoreOptions & Pick<ClusterRestoreOptions, 'origin'>,
-): Promise<void> {
+  onRestored: OnRestored,
+): Promise<CommandResult> {
   const { terminal, signal } = context;
   const { plan } = workspace;
   const { recoverWithReview } = await import('../recover/recover.ts');
@@ -158,11 +188,11 @@ async function replaceData(
   const status = await snapshotStatus(options.file, { signal });
   const name = backupName(plan, given.file);
   const snapshot = `${name}, dated ${await dateOf(plan.cluster.name, name, options.file)}`;
-  await recoverWithReview(context, given, plan, {
+  const { state } = await recoverWithReview(context, given, plan, {
     replacements: new Map(),
     restores: true,
     findBackup: async () => ({ ...status, file: options.file, origin: options.origin, path: given.file }),
-    onRestored: (result) => sayRestored(terminal, given, { ...result, targets }),
+    onRestored: (result) => onRestored({ ...result, targets }),
     async review(recovery) {
       const print = isOnlyRestore(recovery) ? printRestore : printRecovery;
       print(terminal, recovery, given.yes === true);
@@ -171,14 +201,12 @@ async function replaceData(
         : 'Take these steps?';
       await requireConfirmation(context, given, question, 'these steps were not taken');
     },
-    describe: (state) => ({
-      headline: `restored ${pluralize(status.keys, 'key')}; ${state}`,
-      facts: [
-        ['Snapshot', snapshot],
-        ['Previous data', describePreviousData(context, workspace)],
-      ],
-    }),
   });
+  const facts: Fact[] = [
+    ['Snapshot', snapshot],
+    ['Previous data', describePreviousData(context, workspace)],
+  ];
+  return { summary: { headline: `restored ${pluralize(status.keys, 'key')}; ${state}`, facts } };
 }
 
 /** Says where the replaced data was moved. Data folders outside DIR are moved aside on their own disk. */
@@ -198,28 +226,30 @@ function engineOf({ engine }: Options<'snapshot restore'>): EngineName | undefin
   throw usageError(`--engine ${String(engine)}: unknown engine`, `use ${engineNames.join(' or ')}`);
 }
 
-function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, result: RestoreResult): void {
-  const { engine, restored, revision, bump } = result;
-  const targets = result.targets.map(({ name, dataDir }) => ({ name, dataDir }));
+function restoreJson({ engine, restored, revision, bump, targets, access, replaced }: RestoreResult): object {
   const common = {
     engine,
     revision,
     bumpedBy: bump,
-    restored: targets,
-    leftOutUsers: result.access?.leftOut ?? [],
-    previousSnapshot: result.replaced,
+    restored: targets.map(({ name, dataDir }) => ({ name, dataDir })),
+    leftOutUsers: access?.leftOut ?? [],
+    previousSnapshot: replaced,
   };
+  if (typeof restored === 'string') return { tool: restored, ...common };
+  const { clusterId, members, ...state } = restored;
+  return {
+    ...common,
+    ...state,
+    clusterId: formatHexId(clusterId),
+    members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
+  };
+}
+
+function sayRestored(terminal: Terminal, { json }: Options<'snapshot restore'>, result: RestoreResult): void {
+  const { restored, targets } = result;
   if (json !== true) for (const { name, dataDir } of targets) terminal.resultForScripts(`${name}  ${dataDir}`);
-  if (typeof restored === 'string') {
-    if (json === true) terminal.json({ tool: restored, ...common });
-    terminal.detail(`data prepared by ${restored}`);
-  } else {
-    const { clusterId, members, ...state } = restored;
-    const ids = {
-      clusterId: formatHexId(clusterId),
-      members: members.map(({ id, name }) => ({ id: formatHexId(id), name })),
-    };
-    if (json === true) terminal.json({ ...common, ...state, ...ids });
+  if (typeof restored === 'string') terminal.detail(`data prepared by ${restored}`);
+  else {
     terminal.detail(summary(restored));
     if (!restored.authEnabled)
       terminal.warn(`auth is disabled in this snapshot; once the cluster runs, ${command('bootstrap')} enables it`);

@@ -2,24 +2,23 @@ import { resolve } from 'node:path';
 import { verificationsJson } from '../../../../access/probes/verification.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
 import { addUsers, verifyAddedUsers } from '../../../../operations/users/add.ts';
-import type { ExitCode } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { formatNames } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { readPasswordOfNewUser } from '../../given-password.ts';
-import { printResult } from '../../result.ts';
+import type { CommandResult } from '../../result.ts';
 import { shorteningPrompt } from '../resulting-access.ts';
 import { addedJson, summarizeAdded } from './added.ts';
 import { kitPathsOf, type Packs, packKits, requireNewFiles, sayPassphrases, suggestHandOut } from './hand-out.ts';
 import { parseRequest, refuseMixedOptions } from './requested-access.ts';
 
-export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<ExitCode> {
+export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<CommandResult> {
   const { terminal } = context;
   refuseMixedOptions(given);
   if (given.csr !== undefined) {
     const { approveFile } = await import('./approve.ts');
-    return printResult(terminal, given, await approveFile(context, { ...given, file: given.csr }));
+    return approveFile(context, { ...given, file: given.csr });
   }
   const { names, request, skipped, onlyPacks } = await parseRequest(context, given);
   for (const { name, reason } of skipped) terminal.warn(`skipped: ${name} ${reason}`);
@@ -28,10 +27,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
       `to do it on purpose: ${command('user add NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`,
     );
   if (names.length === 0)
-    return printResult(terminal, given, {
-      json: () => ({ users: [], skipped }),
-      summary: { headline: 'no user was added', isDone: false },
-    });
+    return { json: () => ({ users: [], skipped }), summary: { headline: 'no user was added', isDone: false } };
   const isAlone = names.length === 1 && given.from === undefined;
   const packs = packsOf(names, given.pack, isAlone);
   await requireNewFiles(packs.values(), '--pack');
@@ -51,7 +47,7 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   const verifications = await verifyAddedUsers(result);
   const passphrases = await packKits(context, packs);
   const packed = { headline: `packed the ${isAlone ? 'kit' : 'kits'} of ${formatNames(names)}` };
-  const code = await printResult(terminal, given, {
+  return {
     json: () => ({
       users: added.map((one) => ({
         ...addedJson(result, one),
@@ -66,10 +62,11 @@ export async function userAddCommand(context: Context, given: Options<'user add'
       for (const path of [...packs.values(), ...kitPathsOf(result)]) terminal.resultForScripts(path);
     },
     summary: await summarizeAdded(context, result, verifications, onlyPacks ? packed : undefined),
-  });
-  sayPassphrases(context, passphrases);
-  if (given.json !== true) await suggestHandOut(context, result, packs);
-  return code;
+    async afterwards() {
+      sayPassphrases(context, passphrases);
+      if (given.json !== true) await suggestHandOut(context, result, packs);
+    },
+  };
 }
 
 /** Returns the paths of the packed kits. `--pack` names a file for one user, and otherwise a folder. */

@@ -28,13 +28,13 @@ import { resumeAfterFailureHint } from '../../../../util/errors/store-hints.ts';
 import { formatNames, pluralize } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { printSummary, type Summary } from '../../result.ts';
+import { type CommandResult, printSummary, type Summary } from '../../result.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { readWorkspace } from '../plan-file.ts';
 import { stillWorksAtEnd } from '../revocation.ts';
 
-/** Runs `quorate user remove`. A failure of the store or a host is thrown last, so that all certificates are revoked. */
-export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<ExitCode> {
+/** Runs `quorate user remove`. A failure of the store or a host comes last, so that all certificates are revoked. */
+export async function userRemoveCommand(context: Context, given: Options<'user remove'>): Promise<CommandResult> {
   const { terminal } = context;
   const names = [...new Set(given.names)];
   await review(context, given, await readWorkspace(context), names);
@@ -50,13 +50,19 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
     codes.push(await printRemoval(context, workspace, name, removal));
   }
   const users = removals.map(([name, removal]) => removalJson(name, removal));
-  if (given.json === true) terminal.json(users.length === 1 ? { ...users[0] } : { users });
-  requireComplete(removals);
+  const failure = findFailure(removals);
   const [, last] = removals.at(-1) ?? [];
-  if (last !== undefined) await sayHowToReject(await readWorkspace(context), last);
-  return codes.find((code) => code !== exitCodes.done) ?? exitCodes.done;
+  return {
+    json: () => (users.length === 1 ? { ...users[0] } : { users }),
+    async afterwards() {
+      if (failure === undefined && last !== undefined) await sayHowToReject(await readWorkspace(context), last);
+    },
+    failure,
+    exitCode: codes.find((code) => code !== exitCodes.done) ?? exitCodes.done,
+  };
 }
 
+/** Reports one user's removal at once, because that of the next may fail. */
 async function printRemoval(
   { terminal }: Context,
   workspace: Workspace,
@@ -72,17 +78,16 @@ async function printRemoval(
   return printSummary(terminal, describeRemoval(name, removal));
 }
 
-function requireComplete(removals: readonly (readonly [name: string, removal: UserRemoval])[]): void {
+function findFailure(removals: readonly (readonly [name: string, removal: UserRemoval])[]): Error | undefined {
   const left = removals.flatMap(([name, { store }]) => (typeof store === 'string' ? [] : { name, ...store }));
   const [first] = left;
   if (first !== undefined) {
     const who = `${formatNames(left.map(({ name }) => name))} ${left.length === 1 ? 'is' : 'are'}`;
     const hint = resumeAfterFailureHint(first.isRunning, 'start the cluster');
-    throw new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
+    return new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
   }
   // Each upload has the revocations of all earlier removals.
-  const failure = removals.at(-1)?.[1].uploadFailure;
-  if (failure !== undefined) throw failure;
+  return removals.at(-1)?.[1].uploadFailure;
 }
 
 /**

@@ -11,12 +11,13 @@ import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner
 import { listRenewable, planRenewal, renewCertificates } from '../../../../operations/upkeep/renew.ts';
 import { requireUser } from '../../../../operations/users/refusals.ts';
 import { rootUserAndRole } from '../../../../plan/plan.ts';
-import { type ExitCode, WizardError } from '../../../../util/errors/errors.ts';
+import { WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { pluralize } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import type { CommandResult } from '../../result.ts';
 import { refusePendingKeyTypes } from '../cert/pending-edits.ts';
 import { requireConfirmation } from '../confirm.ts';
 import { readWorkspace } from '../plan-file.ts';
@@ -90,7 +91,7 @@ const replacers: Readonly<Record<Way, Replacer>> = {
   async invitation(context, _, name) {
     const { inviteCommand } = await import('../portal/invite.ts');
     const { json, text } = await inviteCommand(context, { name, yes: true });
-    return { json: { invitation: json?.() }, print: async () => text?.() };
+    return { json: { invitation: await json?.() }, print: async () => text?.() };
   },
   'sign-in': async ({ terminal }, _, name) => ({
     print: () => terminal.next(`${name} gets a new kit by signing in at the portal`),
@@ -101,7 +102,7 @@ const replacers: Readonly<Record<Way, Replacer>> = {
 };
 
 /** Runs `quorate user reset`. The revocation comes first, so that it holds even if no new kit can be issued. */
-export async function userResetCommand(context: Context, given: Options<'user reset'>): Promise<ExitCode> {
+export async function userResetCommand(context: Context, given: Options<'user reset'>): Promise<CommandResult> {
   const { terminal } = context;
   const { name } = given;
   const workspace = await readWorkspace(context);
@@ -115,15 +116,19 @@ export async function userResetCommand(context: Context, given: Options<'user re
   return concludeRevocation(context, given, workspace.plan, ended, async ({ stillWorks, verifications }) => {
     const replacement = await replacers[way](context, workspace, name);
     const all = [...verifications, ...(replacement.verifications ?? [])];
-    if (given.json !== true) await replacement.print();
-    else
-      terminal.json({
+    return {
+      json: () => ({
         name,
         revoked: ended.result,
         ...replacement.json,
         stillWorks,
         verifications: verificationsJson(all),
-      });
-    return { headline: `reset ${name}; revoked ${pluralize(ended.result.length, 'certificate')}`, verifications: all };
+      }),
+      text: replacement.print,
+      summary: {
+        headline: `reset ${name}; revoked ${pluralize(ended.result.length, 'certificate')}`,
+        verifications: all,
+      },
+    };
   });
 }
