@@ -20,13 +20,13 @@ import { promoteLearner, updatePeerUrls } from '../client/membership.ts';
 import { lockForCommand, type RestartLock, unlockForCommand } from '../client/restart-lock.ts';
 import { dropConnections } from '../client/transport.ts';
 import { recordRestoredData } from '../engine/restored-data.ts';
-import type { HostStep, MemberFacts, RolloutDriver, RolloutStep } from '../runtime/driver.ts';
+import type { HostStep, MemberFacts, OwnDriver, RolloutDriver, RolloutStep } from '../runtime/driver.ts';
 import type { Workspace } from '../workspace.ts';
 import { progressText } from './describe.ts';
 import { isStaging } from './member-work.ts';
 import type { ObservedState, Rollout } from './model.ts';
 import { observeCluster } from './observe.ts';
-import { abandonDowngrade, cancelDowngrade, preparations } from './preparation.ts';
+import { abandonDowngrade, cancelDowngrade, checkV2Store, preparations } from './preparation.ts';
 import { canRestart, hasQuorum } from './quorum.ts';
 import { rollbackError } from './rollback-error.ts';
 
@@ -42,6 +42,9 @@ function quorumAtRiskError(name: string, observed: ObservedState): WizardError {
     hint: `start ${down}, then run the same command again`,
   });
 }
+
+const withHint = (error: WizardError, hint: WizardError['hint']): WizardError =>
+  new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
 
 export class RolloutExecutor {
   /** The steps that have been performed, and not rolled back. */
@@ -96,7 +99,7 @@ export class RolloutExecutor {
   }
 
   async #begin(): Promise<void> {
-    if (!this.#hasBegun) await this.#driver.begin();
+    if (!this.#hasBegun && this.#driver.kind === 'hosts') await this.#driver.begin();
     this.#hasBegun = true;
   }
 
@@ -161,8 +164,11 @@ export class RolloutExecutor {
 
   #prepare({ kind, version }: Extract<RolloutStep, { version: string }>, names: readonly string[]): Promise<void> {
     const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
-    const site = { workspace: this.#workspace, driver: this.#driver, members, version };
-    return this.#withClient((client) => preparations[kind]({ ...site, client }));
+    const workspace = this.#workspace;
+    if (kind !== 'check-v2-store')
+      return this.#withClient((client) => preparations[kind]({ workspace, client, members, version }));
+    assert(this.#driver.kind !== 'kubeadm', 'a restore changes no version');
+    return checkV2Store(workspace, this.#driver, members);
   }
 
   /** The hosts of etcd restart their members at an end date. */
@@ -197,31 +203,37 @@ export class RolloutExecutor {
   }
 
   async #pollUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
-    const { dir, runtime } = this.#workspace;
+    const { dir } = this.#workspace;
+    const { startTimeoutMs } = this.#driver;
     const members = [...this.#addresses.values()].filter(({ name }) => names.includes(name));
-    const deadline = performance.now() + runtime.driver.startTimeoutMs;
+    const deadline = performance.now() + startTimeoutMs;
     for (;;) {
       const reasons = await this.#withClient((client) =>
         pollHealth(client, members, { timeoutMs: reconnectMs, signal }),
       );
       if (reasons.size === 0) return;
-      if (performance.now() > deadline) throw notHealthyError(reasons, dir, runtime.driver.startTimeoutMs);
+      if (performance.now() > deadline) throw notHealthyError(reasons, dir, startTimeoutMs);
     }
   }
 
   async #verify(names: readonly string[]): Promise<void> {
+    const driver = this.#driver;
+    await this.#waitUntilStarted(names).catch((error: unknown) => this.#recover(names, error));
+    if (this.done.some(({ kind }) => kind === 'replace-data')) await this.#verifyRestored(names);
+    if (driver.kind !== 'kubeadm') await mapConcurrent(names, (name) => driver.confirm(name));
+    for (const name of names) this.#serving.add(name);
+  }
+
+  /** Waits until the members are healthy, and fails early if one exits. For kubeadm, the kubelet keeps restarting it. */
+  async #waitUntilStarted(names: readonly string[]): Promise<void> {
+    const driver = this.#driver;
     const ended = new AbortController();
     const signal = AbortSignal.any([this.#workspace.signal, ended.signal]);
     await Promise.race([
       this.#waitUntilHealthy(names, signal),
-      ...names.map((name) => this.#driver.watchForFailure(name, signal)),
-    ])
-      .finally(() => ended.abort())
-      .then(() => mapConcurrent(names, async (name) => this.#driver.awaitStarted?.(name)))
-      .catch((error: unknown) => this.#recover(names, error));
-    if (this.done.some(({ kind }) => kind === 'replace-data')) await this.#verifyRestored(names);
-    await mapConcurrent(names, (name) => this.#driver.confirm(name));
-    for (const name of names) this.#serving.add(name);
+      ...(driver.kind === 'kubeadm' ? [] : names.map((name) => driver.watchForFailure(name, signal))),
+    ]).finally(() => ended.abort());
+    if (driver.kind === 'hosts') await mapConcurrent(names, (name) => driver.awaitStarted(name));
   }
 
   async #verifyRestored(names: readonly string[]): Promise<void> {
@@ -243,46 +255,59 @@ export class RolloutExecutor {
     signal.throwIfAborted();
     if (!(error instanceof WizardError)) throw error;
     await this.#cancelOwnDowngrade();
+    const driver = this.#driver;
+    if (driver.kind === 'kubeadm')
+      throw withHint(
+        error,
+        `on the host, crictl logs shows why etcd fails; then run ${command('deploy --restore')} again`,
+      );
     const observed = await this.#observe();
-    const badChanges = await this.#findBadChanges(names);
+    const badChanges = await this.#findBadChanges(driver, names);
     const misconfigured = names.filter((name) => badChanges.get(name) !== undefined);
     const isServing = (name: string): boolean => observed.some((each) => each.name === name && each.isServing);
     const failed = names.filter((name) => misconfigured.includes(name) || !isServing(name));
-    const cause = await this.#driver.explain(failed);
+    // The errors of local members already name their logs.
+    const cause = driver.kind === 'hosts' ? await driver.explain(failed) : undefined;
     const upgraded = failed.filter(
       (name) =>
         badChanges.get(name) === 'release' ||
         this.done.some((step) => step.member === name && step.kind === 'switch-release' && step.canRollBack),
     );
-    if (upgraded.length > 0) throw await this.#rollBack(upgraded, 'release', error);
-    if (misconfigured.length > 0) throw await this.#rollBack(misconfigured, 'settings', error);
+    if (upgraded.length > 0) throw await this.#rollBack(driver, upgraded, 'release', error);
+    if (misconfigured.length > 0) throw await this.#rollBack(driver, misconfigured, 'settings', error);
     const isReplaceable = hasQuorum(observed) && failed.length > 0 && error.code === 'unhealthy';
     const hint =
       cause ??
       (isReplaceable
         ? `if its log says that its data is lost, damaged or of another cluster: ${command('member replace', ...failed.slice(0, 1))}`
         : error.hint);
-    throw new WizardError(error.code, error.message, { ...error.details, cause: error, hint });
+    throw withHint(error, hint);
   }
 
   async #cancelOwnDowngrade(): Promise<void> {
     if (this.done.some(({ kind }) => kind === 'enable-downgrade')) await this.#withClient(cancelDowngrade);
   }
 
-  async #findBadChanges(names: readonly string[]): Promise<ReadonlyMap<string, 'release' | 'settings' | undefined>> {
+  async #findBadChanges(
+    driver: OwnDriver,
+    names: readonly string[],
+  ): Promise<ReadonlyMap<string, 'release' | 'settings' | undefined>> {
     // After a recovery or a restore, the earlier settings may not fit the data.
     if (this.done.some(({ kind }) => ['stop', 'archive-data', 'force-new-cluster'].includes(kind))) return new Map();
-    return new Map(
-      await mapConcurrent(names, async (name) => [name, await this.#driver.findBadChange?.(name)] as const),
-    );
+    return new Map(await mapConcurrent(names, async (name) => [name, await driver.findBadChange(name)] as const));
   }
 
-  async #rollBack(names: readonly string[], change: 'release' | 'settings', cause: WizardError): Promise<WizardError> {
+  async #rollBack(
+    driver: OwnDriver,
+    names: readonly string[],
+    change: 'release' | 'settings',
+    cause: WizardError,
+  ): Promise<WizardError> {
     // The hosts lack these settings again, which DIR has to record.
     const isUndone = ({ kind, scope, member }: RolloutStep): boolean =>
       kind === 'upload' && scope === 'settings' && names.includes(member);
     this.done = this.done.filter((step) => !isUndone(step));
-    const outcome = await mapConcurrent(names, (name) => this.#driver.rollBack(name))
+    const outcome = await mapConcurrent(names, (name) => driver.rollBack(name))
       .then(() => this.#waitUntilHealthy(names, this.#workspace.signal))
       .then(
         () => `rolled back to the previous ${change}; the cluster is healthy`,

@@ -16,7 +16,7 @@ import { responseTimeoutMs } from '../client/health.ts';
 import { saveRaftSnapshots } from '../client/raft-snapshots.ts';
 import { chooseSnapshotSource, saveSnapshot, snapshotName } from '../client/snapshot-save.ts';
 import { checksV2Store, minorOf, type Preparation } from '../engine/etcd-upgrades.ts';
-import type { MinorChange, RolloutDriver, RolloutStep } from '../runtime/driver.ts';
+import type { MinorChange, OwnDriver, RolloutStep } from '../runtime/driver.ts';
 import type { Workspace } from '../workspace.ts';
 import { isStaging } from './member-work.ts';
 import type { Rollout } from './model.ts';
@@ -41,7 +41,6 @@ export function withPreparations({ phases }: Rollout, change: MinorChange): Roll
 
 export interface PreparationSite {
   readonly workspace: Workspace;
-  readonly driver: Pick<RolloutDriver, 'hasV2Keys'>;
   /** A client for all members. */
   readonly client: EtcdClient;
   /** The members that run the present version, with the addresses at which they run. */
@@ -116,9 +115,9 @@ async function saveRaftSnapshotsAfterOldEntries(site: PreparationSite): Promise<
 }
 
 /** Runs after the Raft snapshots, because only those show what the v2 store contains now. */
-async function checkV2Store({ workspace: { plan }, driver, members }: PreparationSite): Promise<void> {
+export async function checkV2Store({ plan }: Workspace, driver: OwnDriver, members: readonly Member[]): Promise<void> {
   const checked = members.filter((each) => checksV2Store(effectiveSettings(plan, each)));
-  const found = await mapConcurrent(checked, async ({ name }) => ((await driver.hasV2Keys?.(name)) ? [name] : []));
+  const found = await mapConcurrent(checked, async ({ name }) => ((await driver.hasV2Keys(name)) ? [name] : []));
   if (found.flat().length === 0) return;
   const what = `the data of ${formatNames(found.flat())} has keys of the v2 API, with which etcd 3.6 does not start; no member was stopped`;
   throw new WizardError('host-unfit', what, {
@@ -157,9 +156,11 @@ async function enableDowngrade(site: PreparationSite): Promise<void> {
   });
 }
 
-export const preparations: Readonly<Record<Preparation, (site: PreparationSite) => Promise<void>>> = {
+/** The preparations that need only a client, and no access to the members' data. */
+type ClusterPreparation = Exclude<Preparation, 'check-v2-store'>;
+
+export const preparations: Readonly<Record<ClusterPreparation, (site: PreparationSite) => Promise<void>>> = {
   'save-snapshot': saveBackup,
   'save-raft-snapshot': saveRaftSnapshotsAfterOldEntries,
-  'check-v2-store': checkV2Store,
   'enable-downgrade': enableDowngrade,
 };

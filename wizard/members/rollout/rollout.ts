@@ -104,7 +104,7 @@ async function planAndExecute(
     restart: request.restart,
     startsStopped: request.startsStopped,
     initialCluster: request.initialCluster,
-    isNewCluster: await driver.isNewCluster(),
+    isNewCluster: driver.kind === 'hosts' && (await driver.isNewCluster()),
     verifiesAll: isDeployment,
   };
   // Certificates also have to reach the members of a cluster that does not respond.
@@ -161,7 +161,7 @@ async function planAndExecute(
       ...rollout.phases.flat().filter((step) => !executor.done.includes(step)),
       ...rollout.deferred.map(({ step }) => step),
     ];
-    await driver.finish(executor.done, remaining);
+    if (driver.kind === 'hosts') await driver.finish(executor.done, remaining);
   }
   if (refusal !== undefined) throw refusal;
   return rollout;

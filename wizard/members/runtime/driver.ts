@@ -197,42 +197,56 @@ export interface MemberDataAccess {
   copy(member: string, folder: string): Promise<void>;
 }
 
-export interface RolloutDriver {
-  /** Absent if another tool manages the members. */
-  readonly data?: MemberDataAccess;
+/** What every rollout needs. */
+interface CommonDriver {
+  /** How long a member may take to become healthy. */
+  readonly startTimeoutMs: number;
   /**
    * Inspects the requested members without changing anything.
    * @throws {@link WizardError} `stale-dir` if DIR is an outdated copy, or `host-unfit` if a deployment can't use a
    *   host.
    */
   inspect(): Promise<readonly MemberFacts[]>;
-  /** Whether Quorate has never started a member of this cluster. */
-  isNewCluster(): Promise<boolean>;
   /**
    * Checks that the members can run, without changing anything.
    * @returns The change of version that the caller has to prepare, if any.
    * @throws {@link WizardError} `host-unfit`, `port-in-use` or `member-failed` if a check fails.
    */
   preflight(context: PreflightContext): Promise<MinorChange | undefined>;
-  /** Whether the member's last Raft snapshot has keys of etcd's v2 API. False for a member that was not requested. */
-  hasV2Keys?(member: string): Promise<boolean>;
-  /** Called before the first step that changes a member. */
-  begin(): Promise<void>;
   /** Performs steps of one kind, for different members, concurrently. */
   perform(steps: readonly HostStep[]): Promise<void>;
+}
+
+/** A driver of Quorate's own members, whose releases and settings it changes too. */
+export interface OwnDriver extends CommonDriver {
+  readonly data: MemberDataAccess;
+  /** Whether the member's last Raft snapshot has keys of etcd's v2 API. False for a member that was not requested. */
+  hasV2Keys(member: string): Promise<boolean>;
   /** Rejects if the member exits instead of becoming healthy, or when the signal is aborted. */
   watchForFailure(member: string, signal: AbortSignal): Promise<never>;
-  /** Waits until the service manager also considers a healthy member started, and rejects if it does not. */
-  awaitStarted?(member: string): Promise<void>;
   /**
    * Returns the change with which the member fails to start, if `rollBack` can undo it. A release that the rollout has
    * switched need not be reported.
    */
-  findBadChange?(member: string): Promise<'release' | 'settings' | undefined>;
+  findBadChange(member: string): Promise<'release' | 'settings' | undefined>;
   /** Called when the member is healthy. */
   confirm(member: string): Promise<void>;
   /** Restarts the member with its previous release and settings. */
   rollBack(member: string): Promise<void>;
+}
+
+export interface LocalRollout extends OwnDriver {
+  readonly kind: 'local';
+}
+
+export interface HostRollout extends OwnDriver {
+  readonly kind: 'hosts';
+  /** Whether Quorate has never started a member of this cluster. */
+  isNewCluster(): Promise<boolean>;
+  /** Called before the first step that changes a member. */
+  begin(): Promise<void>;
+  /** Waits until the service manager also considers a healthy member started, and rejects if it does not. */
+  awaitStarted(member: string): Promise<void>;
   /**
    * Prints the likely reasons why these members are not serving.
    * @returns A hint, if the cause is clear.
@@ -244,3 +258,10 @@ export interface RolloutDriver {
    */
   finish(done: readonly RolloutStep[], remaining: readonly RolloutStep[]): Promise<void>;
 }
+
+/** Replaces only the data of the members that kubeadm runs. */
+export interface KubeadmRollout extends CommonDriver {
+  readonly kind: 'kubeadm';
+}
+
+export type RolloutDriver = LocalRollout | HostRollout | KubeadmRollout;

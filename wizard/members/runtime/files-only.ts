@@ -51,13 +51,12 @@ function textsOf(texts: RuntimeTexts): RuntimeTexts {
  * other commands treat the members as unmanaged.
  */
 function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver {
-  const { startTimeoutMs, openRollout, startedMembers, forgetMembers } = driver;
+  const { openRollout, startedMembers, forgetMembers } = driver;
   const { requireOwnMembers, foreignMembers } = driver;
   return {
     ...unmanagedRuntime(plan, hint).driver,
     guard: (options, run) => (options.hosts === 'deploy' ? driver.guard(options, run) : run()),
     checkNewCluster: async (session) => driver.checkNewCluster?.(session),
-    startTimeoutMs,
     openRollout,
     startedMembers,
     forgetMembers,

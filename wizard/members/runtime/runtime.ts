@@ -182,8 +182,6 @@ export interface MemberDriver {
   readonly control: 'processes' | 'ssh' | 'none';
   /** Whether members can be restarted with a new CA even if no client can connect to them. */
   readonly restartsBlindly: boolean;
-  /** How long a member may take to become healthy. */
-  readonly startTimeoutMs: number;
   /** Packs the members' certificates in DIR into the file that is delivered to them. */
   updateBundle?(dir: string): Promise<void>;
   /** Fails with `not-local` unless the members run on this machine. */

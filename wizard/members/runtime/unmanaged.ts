@@ -23,8 +23,6 @@ export function unmanagedRuntime(plan: Plan, hint: string) {
   const driver = {
     control: 'none',
     restartsBlindly: true,
-    // The kubelet may have to pull the image.
-    startTimeoutMs: 180_000,
     requireLocal() {
       throw new WizardError('not-local', what, { hint });
     },

@@ -33,8 +33,10 @@ export async function prepareForInstallers(
   const members = serving.filter(({ name }) => change.members.includes(name));
   await withRootClient({ ...plan, members: serving }, dir, async (client) => {
     for (const kind of change.preparations) {
+      // Without SSH, the members' data can't be read from here.
+      if (kind === 'check-v2-store') continue;
       report.progress(`${stepTexts[kind][1]} ${formatNames(change.members)}`);
-      await preparations[kind]({ workspace, driver: {}, client, members, version });
+      await preparations[kind]({ workspace, client, members, version });
     }
   });
   report.done(`prepared ${formatNames(change.members)} for etcd ${version}`);

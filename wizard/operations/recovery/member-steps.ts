@@ -110,7 +110,7 @@ export class MemberSteps {
   }
 
   copyData(name: string, folder: string): Promise<void> {
-    assert(this.#driver.data, 'managed members have data');
+    assert(this.#driver.kind !== 'kubeadm', 'Quorate recovers only its own members');
     return this.#driver.data.copy(name, folder);
   }
 

@@ -44,8 +44,8 @@ export async function inspectMembers(workspace: Workspace, members: readonly Mem
       data: undefined,
     };
   const driver = await runtime.driver.openRollout(workspace, { members, scopes: new Set() });
+  assert(driver.kind !== 'kubeadm', 'Quorate recovers only its own members');
   const { data } = driver;
-  assert(data, 'managed members have data');
   const inspect = async ({ member, present, host, failure }: MemberFacts): Promise<InspectedMember> => ({
     member,
     present,

@@ -111,7 +111,7 @@ test.serial("with filesOnly, cert renew says how to install a member's certifica
 test("a rollout waits as long as the plan's TimeoutStartSec, within limits", (t) => {
   const plan = samplePlan('etcd', 'systemd', 1);
   const seconds = (TimeoutStartSec: string | number): number =>
-    runtimeFor({ ...plan, cluster: { ...plan.cluster, systemd: { Service: { TimeoutStartSec } } } }).driver
+    runtimeFor({ ...plan, cluster: { ...plan.cluster, systemd: { Service: { TimeoutStartSec } } } }).layout.hostLayout()
       .startTimeoutMs / 1000;
   t.deepEqual(
     [600, '2min 30s', '1h', '500ms', '', 0, 'infinity'].map(seconds),

@@ -1,5 +1,4 @@
 import assert from 'node:assert';
-import { once } from 'node:events';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { hostScript } from '#templates';
@@ -9,11 +8,10 @@ import type { Session } from '../../../dir/session.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
-import { command } from '../../../util/errors/hints.ts';
 import { engineFor } from '../../engine/engines.ts';
 import { requireReadableData } from '../../engine/restored-data.ts';
 import { privateEntries, streamCompressedTar } from '../../packaging/tar.ts';
-import type { HostStep, MemberFacts, RolloutDriver, RolloutRequest } from '../driver.ts';
+import type { HostStep, KubeadmRollout, MemberFacts, RolloutRequest } from '../driver.ts';
 import type { RunOptions } from '../ssh/channel.ts';
 import { openRootShell, type RootShell, readHostFiles } from '../ssh/root-shell.ts';
 import { inspectKubeadmManifest, type KubeadmPod } from './kubeadm-manifest.ts';
@@ -25,7 +23,10 @@ const actions: Partial<Record<HostStep['kind'], string>> = { stop: 'stop', 'repl
  * The rollout driver that restores a snapshot into the etcd that kubeadm runs. It changes only the data, and stops a
  * member by moving its manifest away.
  */
-export class KubeadmDriver implements RolloutDriver {
+export class KubeadmDriver implements KubeadmRollout {
+  readonly kind = 'kubeadm';
+  /** The kubelet may have to pull the image. */
+  readonly startTimeoutMs = 180_000;
   readonly #context: Session & { readonly plan: Plan };
   readonly #manifests: string;
   readonly #members: readonly Member[];
@@ -110,18 +111,4 @@ export class KubeadmDriver implements RolloutDriver {
       return this.#run(member, 'receive_data', { input, timeoutMs: uploadTimeoutMs });
     });
   }
-
-  /** Only waits for the abort signal, because the kubelet restarts a member that fails. */
-  async watchForFailure(_member: string, signal: AbortSignal): Promise<never> {
-    if (!signal.aborted) await once(signal, 'abort');
-    throw signal.reason;
-  }
-
-  explain = async (): Promise<string> =>
-    `on the host, crictl logs shows why etcd fails; then run ${command('deploy --restore')} again`;
-  isNewCluster = async (): Promise<boolean> => false;
-  rollBack = async (): Promise<void> => assert.fail('a restore switches no release');
-  async begin(): Promise<void> {}
-  async confirm(): Promise<void> {}
-  async finish(): Promise<void> {}
 }

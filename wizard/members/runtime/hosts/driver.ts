@@ -6,12 +6,12 @@ import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { engineFor } from '../../engine/engines.ts';
 import type {
+  HostRollout,
   HostStep,
   MemberDataAccess,
   MemberFacts,
   MinorChange,
   PreflightContext,
-  RolloutDriver,
   RolloutRequest,
   RolloutStep,
 } from '../driver.ts';
@@ -48,7 +48,9 @@ const starts = ({ kind }: RolloutStep): boolean =>
   ['start', 'restart', 'take-over', 'force-new-cluster'].includes(kind);
 
 /** Changes members on hosts, over SSH. */
-export class HostDriver implements RolloutDriver {
+export class HostDriver implements HostRollout {
+  readonly kind = 'hosts';
+  readonly startTimeoutMs: number;
   readonly data: MemberDataAccess;
   readonly #context: HostContext;
   readonly #request: RolloutRequest;
@@ -59,6 +61,7 @@ export class HostDriver implements RolloutDriver {
   constructor(context: HostContext, request: RolloutRequest) {
     this.#context = context;
     this.#request = request;
+    this.startTimeoutMs = context.layout.startTimeoutMs;
     this.data = {
       // Static pods can't do this. The kubelet would keep the flag, and each later restart would remove the other
       // members.

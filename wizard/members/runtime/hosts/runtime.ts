@@ -51,7 +51,6 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
 const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
   control: 'ssh',
   restartsBlindly: true,
-  startTimeoutMs: layout.startTimeoutMs,
   requireLocal() {
     const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
     throw new WizardError('not-local', what, {

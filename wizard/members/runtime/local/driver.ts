@@ -15,11 +15,11 @@ import { command } from '../../../util/errors/hints.ts';
 import type {
   ChangeScope,
   HostStep,
+  LocalRollout,
   MemberDataAccess,
   MemberFacts,
   MinorChange,
   PreflightContext,
-  RolloutDriver,
   RolloutRequest,
 } from '../driver.ts';
 import { requirePeerDomainApplied } from '../peer-domain.ts';
@@ -40,7 +40,9 @@ import { readStartedSettings, unloadedChangeScopes, wasStartedWith } from './sta
 import { copyDataBeforeUpgrade } from './stored-version.ts';
 
 /** Changes members on this machine. They read their files in DIR, so nothing is uploaded. */
-export class LocalDriver implements RolloutDriver {
+export class LocalDriver implements LocalRollout {
+  readonly kind = 'local';
+  readonly startTimeoutMs = 60_000;
   /** The member processes that this driver has started, by name. */
   readonly started = new Map<string, StartedMember>();
   readonly #plan: Plan;
@@ -138,10 +140,6 @@ export class LocalDriver implements RolloutDriver {
     return this.#facts;
   }
 
-  async isNewCluster(): Promise<boolean> {
-    return false;
-  }
-
   async preflight({ names, started, joining, prepares }: PreflightContext): Promise<MinorChange | undefined> {
     if (names.length > 0) await requirePeerDomainApplied(this.#plan, this.#dir);
     const change = await requireLocalStart(
@@ -167,8 +165,6 @@ export class LocalDriver implements RolloutDriver {
     const { hasV2Keys } = await import('#cluster/snapshots');
     return member !== undefined && hasV2Keys(localDataFolder(this.#plan, member, this.#dir));
   }
-
-  async begin(): Promise<void> {}
 
   async perform(steps: readonly HostStep[]): Promise<void> {
     if (steps.some(({ kind, scope }) => kind === 'start' && scope !== 'membership'))
@@ -263,11 +259,4 @@ export class LocalDriver implements RolloutDriver {
     await stopMember(this.#dir, name);
     this.started.set(name, await startMember(this.#dir, name, command));
   }
-
-  /** Prints nothing, because the members' errors already name their logs. */
-  async explain(): Promise<undefined> {
-    return undefined;
-  }
-
-  async finish(): Promise<void> {}
 }

@@ -84,7 +84,6 @@ function driverOf(plan: Plan): MemberDriver {
   return {
     control: 'processes',
     restartsBlindly: false,
-    startTimeoutMs: 60_000,
     requireLocal() {},
     requireOwnMembers() {},
     async guard({ dir }, run) {
