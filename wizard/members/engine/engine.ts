@@ -1,10 +1,4 @@
-import type {
-  LastEntry,
-  LogPatch,
-  SnapshotRestoreOptions,
-  SnapshotRestoreResult,
-  SnapshotSummary,
-} from '#cluster/snapshots';
+import type { LastEntry, SnapshotRestoreOptions, SnapshotRestoreResult, SnapshotSummary } from '#cluster/snapshots';
 import type { MemberUnit, Variables } from '#templates';
 import type { EngineName } from '../../plan/plan.ts';
 import type { Finding } from '../../util/errors/finding.ts';
@@ -102,10 +96,6 @@ export interface Engine {
    * @throws if the data is damaged
    */
   lastEntry(folder: string): Promise<LastEntry | undefined>;
-  /** The IDs of a stopped member's learners, in hexadecimal. Absent if its store is right about them. */
-  learners?(folder: string): Promise<ReadonlySet<string>>;
-  /** What makes --force-new-cluster keep the whole log of a stopped member. Absent if it does anyway. */
-  commitWholeLog?(folder: string): Promise<LogPatch | undefined>;
   /**
    * A snapshot of a stopped member's store.
    * @param scratch - a folder for temporary files

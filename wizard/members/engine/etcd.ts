@@ -76,9 +76,6 @@ export const etcdEngine: Engine = {
   hasData: async (folder) => (await listFolder(join(folder, 'member', 'wal'))).some((name) => name.endsWith('.wal')),
   clusterId: async (folder) => (await loadSnapshots()).readWalClusterId(folder),
   lastEntry: async (folder) => (await loadSnapshots()).readLastWalEntry(folder),
-  // Some releases of 3.5 keep a promoted member as a learner in their database.
-  learners: async (folder) => (await loadSnapshots()).readWalLearners(folder),
-  commitWholeLog: async (folder) => (await loadSnapshots()).commitWholeLog(folder),
   async *snapshotOfData(folder) {
     const digest = createHash('sha256');
     for await (const chunk of createReadStream(join(folder, 'member/snap/db'))) {

@@ -1,6 +1,6 @@
 // Reads the data of members from copies in DIR, so that their hosts need no tools and stay unchanged.
 
-import { readSnapshotMembers, type SnapshotMember, summarizeSnapshot } from '#cluster/snapshots';
+import { readSnapshotMembers, readWalLearners, type SnapshotMember, summarizeSnapshot } from '#cluster/snapshots';
 import type { StoredData } from '../../members/rollout/recovery/model.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { kubernetesPrefix } from '../restore/restore.ts';
@@ -20,7 +20,8 @@ export const readStoredData = (
     const last = await engine.lastEntry(folder);
     if (clusterId === undefined || last === undefined) throw new Error('its Raft log is missing or empty');
     const { revision } = await summarizeSnapshot(snapshot, kubernetesPrefix, { signal });
-    const learners = await engine.learners?.(folder);
+    // Some releases of etcd 3.5 keep a promoted member as a learner in their database, so ask the log too.
+    const learners = engine.name === 'etcd' ? await readWalLearners(folder) : undefined;
     const members = readSnapshotMembers(snapshot).map((each) => ({
       ...each,
       learner: each.learner && (learners?.has(each.id) ?? true),
