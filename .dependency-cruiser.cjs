@@ -61,8 +61,9 @@ const layersByFolder = {
     ['errors', 'commands', 'key-types'],
   ],
   wizard: [
-    ['ui', 'index'],
+    ['index'],
     ['library'],
+    ['ui'],
     ['portal'],
     ['operations'],
     ['doctor'],
@@ -81,11 +82,11 @@ const layersByFolder = {
   'wizard/ui': [['bin'], ['interview'], ['cli']],
   'wizard/members': [['rollout'], ['workspace'], ['runtime'], ['engine', 'client'], ['packaging']],
   'wizard/operations': [
+    ['steps'],
     ['health', 'root-kit'],
     ['apply'],
     ['recovery'],
-    ['guard'],
-    ['migrations', 'may-grant'],
+    ['migrations'],
     ['upkeep', 'members', 'takeover'],
     ['kubernetes', 'local'],
     ['users'],
@@ -143,6 +144,13 @@ module.exports = {
       severity: 'error',
       from: matching('^(pki|cluster|templates)/'),
       to: { dependencyTypes: ['aliased-subpath-import'] },
+    },
+    {
+      name: 'library-has-no-terminal',
+      comment: "of ui/, the library needs only the commands' declarations",
+      severity: 'error',
+      from: matching('^wizard/(library/|index\\.ts$)'),
+      to: { path: '^wizard/ui/', pathNot: '^wizard/ui/cli/(catalogue/|command\\.ts$)' },
     },
     {
       name: 'hosts-behind-runtime',

@@ -33,9 +33,8 @@ for (const page of ['internals/architecture.md', 'test/guards.md'])
       file,
     }));
     t.true(named.length > 10);
-    const missing = named.filter(
-      ({ name, file }) => !new RegExp(`(?<![\\w.])${name}( = )?[<(]`).test(readFileSync(join(top, file), 'utf8')),
-    );
+    const definitionOf = (name: string) => new RegExp(`(const|type) ${name}\\b|(?<![\\w.])${name}[<(]`);
+    const missing = named.filter(({ name, file }) => !definitionOf(name).test(readFileSync(join(top, file), 'utf8')));
     t.deepEqual(missing, []);
   });
 

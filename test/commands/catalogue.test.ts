@@ -1,6 +1,7 @@
 import test from 'ava';
 import { commands } from '../../wizard/ui/cli/catalogue/catalogue.ts';
 import type { ParsedCommand } from '../../wizard/ui/cli/command.ts';
+import { mayChange } from '../support/catalogue.ts';
 import { commandOf } from './columns.ts';
 import { accessRows, clusterRows, hostRows, withoutRow } from './rows.ts';
 
@@ -17,9 +18,7 @@ test('every mode of a changing command has a row, or a reason to have none', (t)
     const name = commandOf(row)?.name;
     return [name, ...row.line.split(' ').map((word) => `${name} ${word}`)];
   });
-  const modes = commands.flatMap((entry) =>
-    entry.kind !== 'passed' && (entry.changesDir ?? entry.changesCluster ?? entry.changesLedger) ? modesOf(entry) : [],
-  );
+  const modes = commands.flatMap((entry) => (entry.kind !== 'passed' && mayChange(entry) ? modesOf(entry) : []));
   const isExcused = (mode: string): boolean => excused.some((each) => `${mode} `.startsWith(`${each} `));
   t.deepEqual(
     modes.filter((mode) => !covered.includes(mode) && !isExcused(mode)),

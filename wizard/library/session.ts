@@ -9,18 +9,17 @@ import { withPendingEdits } from '../dir/plan-store.ts';
 import type { Reporter, Session } from '../dir/session.ts';
 import { silentReporter } from '../dir/session.ts';
 import { allowTunnels } from '../members/runtime/runtimes.ts';
-import { withSshPool } from '../members/runtime/ssh/ssh-pool.ts';
 import type { Workspace } from '../members/workspace.ts';
 import { reopenWorkspace } from '../members/workspace.ts';
-import type { ChangeEffects } from '../operations/guard.ts';
-import { guardChange } from '../operations/guard.ts';
-import { ensureRootKit } from '../operations/root-kit.ts';
-import { type ExitCode, exitCodes, WizardError } from '../util/errors/errors.ts';
+import type { StepRequest } from '../operations/steps/context.ts';
+import { runSteps } from '../operations/steps/steps.ts';
+import { catalogue } from '../ui/cli/catalogue/catalogue.ts';
+import { callOf } from '../ui/cli/command.ts';
+import { exitCodes, WizardError } from '../util/errors/errors.ts';
 import { withDir } from '../util/errors/hints.ts';
 import { addStoreHint } from '../util/errors/store-hints.ts';
 import { firstError } from '../util/errors/suppressed.ts';
-import { stepsLeft, trackWork } from '../util/errors/work.ts';
-import type { OpenClusterOptions, OperationOptions } from './types.ts';
+import type { OpenClusterOptions, RevokeOptions } from './types.ts';
 
 function passphrasesOf(passphrase: string | undefined): PassphraseSource {
   return { open: (use) => use(passphrase), forNew: async () => passphrase };
@@ -35,27 +34,46 @@ function reporterOf(warn: (text: string) => void): Reporter {
   return { ...silentReporter, warn, warnOnce };
 }
 
-/** @param options - with an absolute `dir` */
-export function withSession<Result>(
+/** The commands whose steps the library's calls take. */
+export type CommandName = 'status' | 'apply' | 'user add' | 'user grant' | 'user revoke' | 'user remove' | 'down';
+
+/**
+ * Runs a call inside the steps of a command.
+ * @param options - with an absolute `dir`
+ * @throws {@link WizardError} `steps-remain` if a part of the call's job has not taken effect.
+ */
+export function runAs<Result>(
+  name: CommandName,
   options: OpenClusterOptions,
-  call: OperationOptions,
+  given: RevokeOptions,
   work: (session: Session) => Promise<Result>,
 ): Promise<Result> {
   const { dir, caPassphrase, onWarning = () => {} } = options;
-  const signal = AbortSignal.any([options.signal, call.signal].filter((each) => each !== undefined));
-  const session: Session = {
-    dir,
-    signal,
-    now: () => new Date(),
-    passphrases: passphrasesOf(caPassphrase),
-    confirm: async () => true,
-    report: reporterOf(onWarning),
+  const signal = AbortSignal.any([options.signal, given.signal].filter((each) => each !== undefined));
+  const request: StepRequest = {
+    session: {
+      dir,
+      signal,
+      now: () => new Date(),
+      passphrases: passphrasesOf(caPassphrase),
+      confirm: async () => true,
+      report: reporterOf(onWarning),
+    },
+    call: callOf({ name, ...catalogue[name] }, { restart: given.restart }),
+    onStepsLeft(left) {
+      throw new WizardError('steps-remain', left.join('\n'));
+    },
   };
   return withDir(dir, async () => {
     try {
       signal.throwIfAborted();
-      await ensureRootKit(session);
-      return await withSshPool({ signal, warn: onWarning }, () => work(session));
+      let outcome: { readonly result: Result } | undefined;
+      await runSteps(request, async ({ session }) => {
+        outcome = { result: await work(session) };
+        return exitCodes.done;
+      });
+      assert(outcome, 'the steps run the call or throw');
+      return outcome.result;
     } catch (error) {
       if (signal.aborted) throw new WizardError('cancelled', 'the operation was aborted', { cause: error });
       throw addStoreHint(firstError(error));
@@ -74,26 +92,4 @@ export async function readWorkspace(session: Session, withEdits = false): Promis
   const workspace = await reopenWorkspace(withEdits ? await withPendingEdits(session) : session);
   allowTunnels(workspace.plan, session.dir);
   return workspace;
-}
-
-export type Operation = Pick<ChangeEffects, 'name' | 'applies' | 'endsAccess' | 'restart'> & Pick<Session, 'isUrgent'>;
-
-/** Runs an operation under DIR's lock, and uploads the certificates and revocations that it has changed. */
-export async function withChange<Result>(
-  given: Session,
-  { isUrgent, ...effects }: Operation,
-  work: (workspace: Workspace) => Promise<Result>,
-): Promise<Result> {
-  const session = { ...given, isUrgent };
-  let outcome: { readonly result: Result } | undefined;
-  const run = async (): Promise<ExitCode> => {
-    outcome = { result: await work(await readWorkspace(session, effects.applies === 'plan')) };
-    return exitCodes.done;
-  };
-  await trackWork(true, async () => {
-    await guardChange(session, { ...effects, changesDir: true }, run);
-    if (stepsLeft().length > 0) throw new WizardError('steps-remain', stepsLeft().join('\n'));
-  });
-  assert(outcome, 'the guard runs the operation or throws');
-  return outcome.result;
 }

@@ -65,17 +65,21 @@ async function uploadAtEnd(workspace: Workspace, isOwn: boolean): Promise<void> 
   }
 }
 
-/** The commands whose job is not done while a host lacks certificates, even if an earlier run has written them. */
-const deliversCertificates = /^(apply|cert (renew|crl|revoke))$/;
+interface UploadOptions {
+  /** Whether the command's job needs the upload even of certificates that an earlier run has written. */
+  readonly isNeeded: boolean;
+  /** Whether the job is done although the user declines the upload. */
+  readonly mayDecline: boolean;
+}
 
 /**
  * Notes what is pending before a command.
  * @returns The function that uploads certificates after the command.
  */
 export async function prepareUpload(
-  name: string,
   dir: string,
   plan: Plan | undefined,
+  { isNeeded, mayDecline }: UploadOptions,
 ): Promise<(workspace: Workspace) => Promise<void>> {
   // A command may repair what can't be read now.
   const earlier = (await (plan && runtimeFor(plan).driver.pendingChanges(dir))?.catch(() => [])) ?? [];
@@ -83,10 +87,9 @@ export async function prepareUpload(
     scope === 'certificates' && !earlier.some((each) => each.digest === digest);
   return async (workspace) => {
     const pending = await workspace.runtime.driver.pendingChanges(dir);
-    const isOwn = deliversCertificates.test(name) || pending.some(isNew);
+    const isOwn = isNeeded || pending.some(isNew);
     await uploadAtEnd(workspace, isOwn);
-    // For stopped hosts, a script's `apply` only writes the files.
-    if (isOwn && name !== 'apply' && declined.has(workspace.confirm))
+    if (isOwn && !mayDecline && declined.has(workspace.confirm))
       leaveStep(workspace.report, describeMissingUpload(membersWith(pending, 'certificates')));
   };
 }

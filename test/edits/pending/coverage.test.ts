@@ -8,7 +8,9 @@ import * as z from 'zod';
 import { parsePlan } from '../../../wizard/plan/parse.ts';
 import { planSchema } from '../../../wizard/plan/schema.ts';
 import { commands } from '../../../wizard/ui/cli/catalogue/catalogue.ts';
+import { callOf } from '../../../wizard/ui/cli/command.ts';
 import { commandOf } from '../../commands/columns.ts';
+import { mayChange } from '../../support/catalogue.ts';
 import { bothEngines } from '../../support/engines.ts';
 import { Cluster } from '../cluster.ts';
 import { steps } from './commands.ts';
@@ -60,15 +62,11 @@ for (const engine of bothEngines)
 test('every changing command runs with the pending edits, unless its job is to apply them', (t) => {
   const tried = steps.map(commandOf);
   const untried = commands.flatMap((entry) =>
-    entry.kind !== 'passed' &&
-    (entry.changesDir ?? entry.changesCluster ?? entry.changesLedger ?? entry.isUrgent) &&
-    !tried.includes(entry)
-      ? entry
-      : [],
+    entry.kind !== 'passed' && (mayChange(entry) || callOf(entry, {}).isUrgent) && !tried.includes(entry) ? entry : [],
   );
   t.deepEqual(
     untried.map(({ name }) => name),
     ['init', 'apply', 'deploy', 'bootstrap', 'cert ca-import', 'cert ca-request', 'cert ca-install', 'access apply'],
   );
-  t.true(untried.every(({ applies }) => applies !== undefined));
+  t.true(untried.every((entry) => callOf(entry, {}).applies !== undefined));
 });

@@ -7,6 +7,7 @@ import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
 import { entriesByName } from '../../../wizard/plan/differences.ts';
 import type { EngineName } from '../../../wizard/plan/plan.ts';
+import { callOf } from '../../../wizard/ui/cli/command.ts';
 import { commandOf } from '../../commands/columns.ts';
 import { environmentFor, useInvitation } from '../../commands/fixture.ts';
 import { runDoctor } from '../../support/final-checks/doctor.ts';
@@ -132,7 +133,8 @@ async function findProblems({ cluster, expected }: Baseline, pending: PendingPla
     let ended = await sequence.run(step, pending);
     if (!(await keepsEdits(cluster, pending, step, ended.written))) problems.push(`${step.line} spoils the plan file`);
     const editsPlan = before?.get('applied.yaml') !== after?.get('applied.yaml');
-    if (pending.refusal !== undefined && editsPlan && commandOf(step)?.isUrgent !== true) {
+    const command = commandOf(step);
+    if (pending.refusal !== undefined && editsPlan && !(command && callOf(command, {}).isUrgent)) {
       if (ended.code !== 1 || !pending.refusal.test(ended.stderr))
         problems.push(`${step.line} is not refused for the plan: ${ended.stderr}`);
       await compare(`the refusal of ${step.line}`, before);

@@ -10,13 +10,13 @@ import {
 } from '../../certificates/managed.ts';
 import { renewManagedCertificates } from '../../certificates/renew.ts';
 import { withLock } from '../../dir/lock.ts';
+import { validPlan } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { kitUsersOf, type Member, rootUserAndRole } from '../../plan/plan.ts';
 import { isLongLived } from '../../plan/validity.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
-import { validPlan } from '../guard.ts';
 
 /** Returns the names of root's and the members' expired certificates, whether in DIR or presented by `members`. */
 export async function findExpiredCertificates(

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
 import { pkiFolder, planFile } from '../../dir/layout.ts';
+import type { Session } from '../../dir/session.ts';
 import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
 import { type NextStep, withCaller } from '../../util/errors/hints.ts';
 import { addStoreHint } from '../../util/errors/store-hints.ts';
@@ -13,6 +14,7 @@ import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.ts';
 import {
   type CliCommand,
   type Context,
+  callOf,
   defaultDir,
   type GlobalOptions,
   type Operands,
@@ -37,8 +39,16 @@ export interface Invocation {
   readonly terminal: Terminal;
   readonly signal: AbortSignal;
   readonly now: () => Date;
-  /** Those of the command that runs this one, so that nothing is asked twice. */
-  readonly passphrases?: Passphrases;
+  /** Set if another command runs this one. */
+  readonly outer?: Shared;
+}
+
+/** What a command shares with those that it runs, so that nothing is asked or checked twice. */
+interface Shared {
+  readonly passphrases: Passphrases;
+  /** The questions of `confirmRisk` to which the user has agreed. */
+  readonly acceptedRisks: Set<string>;
+  readonly isChecked?: boolean | undefined;
 }
 
 function resolveDir(given: string | undefined): string {
@@ -46,46 +56,34 @@ function resolveDir(given: string | undefined): string {
   return resolve(given || (isInside ? '.' : defaultDir));
 }
 
-/** The risks that the user has accepted. The wizard's nested commands share its terminal, and do not ask again. */
-const acceptedRisks = new WeakMap<Context['terminal'], Set<string>>();
+const newShared = ({ terminal, environment }: Invocation, { caPassphraseFd, yes }: GlobalOptions): Shared => ({
+  passphrases: new Passphrases({ terminal, environment, descriptor: caPassphraseFd, askForNew: yes !== true }),
+  acceptedRisks: new Set(),
+});
 
-async function confirmRisk({ terminal }: Invocation, { yes }: GlobalOptions, question: string): Promise<boolean> {
-  const accepted = acceptedRisks.getOrInsert(terminal, new Set());
-  if (accepted.has(question)) return true;
-  if (yes === true || !terminal.interactive) return false;
-  if (await (await import('../cli/prompts/ask.ts')).confirmChange(question)) accepted.add(question);
-  return accepted.has(question);
-}
-
-async function contextOf(invocation: Invocation, given: GlobalOptions): Promise<Context> {
+function sessionOf(invocation: Invocation, given: GlobalOptions, { passphrases, acceptedRisks }: Shared): Session {
   const { environment, terminal, signal, now } = invocation;
-  const dir = given.dir || undefined;
-  if (given.verbose === true) terminal.verbose = true;
-  const passphrases =
-    invocation.passphrases ??
-    new Passphrases({
-      terminal,
-      environment,
-      descriptor: given.caPassphraseFd,
-      askForNew: given.yes !== true,
-    });
-  const run = (words: readonly string[]): Promise<ExitCode> =>
-    parseAndRun({ ...invocation, passphrases, args: [...words, ...(dir === undefined ? [] : ['--dir', dir])] });
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.ts')).confirm(question));
-  return {
-    terminal,
-    report: terminal,
-    dir: resolveDir(dir ?? environment.QUORATE_DIR),
-    hasDirOption: dir !== undefined,
+  const confirmRisk = async (question: string): Promise<boolean> => {
+    if (acceptedRisks.has(question)) return true;
+    if (given.yes === true || !terminal.interactive) return false;
+    if (await (await import('../cli/prompts/ask.ts')).confirmChange(question)) acceptedRisks.add(question);
+    return acceptedRisks.has(question);
+  };
+  const dir = resolveDir(given.dir || environment.QUORATE_DIR);
+  return { dir, signal, now, passphrases, confirm, confirmRisk, report: terminal };
+}
 
-    signal,
-    now,
-    passphrases,
-    confirm,
-    confirmRisk: (question) => confirmRisk(invocation, given, question),
-    environment,
-    run,
+function contextOf(invocation: Invocation, { dir }: GlobalOptions, shared: Shared, session: Session): Context {
+  const dirOption = dir ? ['--dir', dir] : [];
+  return {
+    ...session,
+    terminal: invocation.terminal,
+    environment: invocation.environment,
+    passphrases: shared.passphrases,
+    hasDirOption: dirOption.length > 0,
+    run: (words) => parseAndRun({ ...invocation, outer: shared, args: [...words, ...dirOption] }),
   };
 }
 
@@ -146,9 +144,6 @@ async function checkFirstArgument(
   if (!(await confirmChange(`${problem}. Use it as an argument?`))) throw usageError(problem, [help]);
 }
 
-/** These commands also take endpoints from elsewhere: from DIR or a member's files, and from etcdctl's variables. */
-const findsEndpoints = /^(adopt$|kv )/;
-
 function addCommand(
   parser: Parser,
   command: ParsedCommand,
@@ -170,42 +165,48 @@ function addCommand(
     const named = parser.registeredArguments
       .map((argument, index) => [argument.name(), parser.processedArgs[index]] as const)
       .filter(([name]) => !options.has(name));
-    const isUrgent = typeof command.isUrgent === 'function' ? command.isUrgent(given) : command.isUrgent;
-    const context = { ...(await contextOf(invocation, given)), isUrgent };
+    if (given.verbose === true) invocation.terminal.verbose = true;
     const all = { ...given, ...Object.fromEntries(named) };
     // QUORATE_DIR may have been set for this command only.
     const dir = given.dir || invocation.environment.QUORATE_DIR || undefined;
     await withCaller({ program: cliInvocationName(), dir }, async () => {
       await checkFirstArgument(invocation, command, parser, isAlias);
-      if (options.has('endpoints') && !findsEndpoints.test(command.name)) refuseUnusedCredentials(parser.opts());
-      try {
-        finish(await runCommand(command, context, all, parser.processedArgs));
-      } catch (error) {
-        const { explainByState } = await import('../cli/commands/state-errors.ts');
-        throw addStoreHint(await explainByState(firstError(error), context, all));
-      } finally {
-        context.terminal.releaseMessages();
-        context.terminal.showNextSteps();
-      }
+      if (options.has('endpoints') && !command.findsEndpoints) refuseUnusedCredentials(parser.opts());
+      finish(await runCommand(invocation, command, all, parser.processedArgs));
     });
   });
 }
 
 async function runCommand(
+  invocation: Invocation,
   command: ParsedCommand,
-  context: Context,
   given: GlobalOptions,
   operands: Operands,
 ): Promise<ExitCode> {
-  const [work, { runGuarded }, { printResult }] = await Promise.all([
-    loadCommand(command),
-    import('../cli/guard.ts'),
-    import('../cli/result.ts'),
-  ]);
-  if (command.copiesNode) warnIfNodeOutdated(context.terminal, context.now());
-  return runGuarded(command, context, given, async () =>
-    printResult(context.terminal, given, await work(context, given, operands)),
-  );
+  const { terminal, now } = invocation;
+  const shared = invocation.outer ?? newShared(invocation, given);
+  const session = sessionOf(invocation, given, shared);
+  try {
+    const [work, { runSteps }, { sshOptions }, { printResult }] = await Promise.all([
+      loadCommand(command),
+      import('../../operations/steps/steps.ts'),
+      import('../cli/ssh-options.ts'),
+      import('../cli/result.ts'),
+    ]);
+    if (command.copiesNode) warnIfNodeOutdated(terminal, now());
+    const call = callOf(command, given);
+    const request = { session, call, ssh: sshOptions(invocation, given), isChecked: shared.isChecked };
+    return await runSteps(request, async (passed) => {
+      const context = contextOf(invocation, given, { ...shared, isChecked: passed.isChecked }, passed.session);
+      return printResult(terminal, given, await work(context, given, operands));
+    });
+  } catch (error) {
+    const { explainByState } = await import('../cli/commands/state-errors.ts');
+    throw addStoreHint(await explainByState(firstError(error), contextOf(invocation, given, shared, session), given));
+  } finally {
+    terminal.releaseMessages();
+    terminal.showNextSteps();
+  }
 }
 
 function newProgram({ terminal }: Invocation): Parser {

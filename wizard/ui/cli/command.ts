@@ -1,5 +1,5 @@
 import type { Session } from '../../dir/session.ts';
-import type { GuardOptions } from '../../members/runtime/runtime.ts';
+import type { Call, Effects } from '../../operations/steps/context.ts';
 import type { ExitCode } from '../../util/errors/errors.ts';
 import { passphraseVariable, passwordVariable } from './given-secrets.ts';
 import type { OptionValues } from './option-types.ts';
@@ -38,33 +38,10 @@ export interface CommandEntry<Option extends string, Argument extends string> ex
   readonly options?: HelpTexts<Option>;
   /** Whether this command runs when no command is given. */
   readonly isDefault?: true;
-  /** Whether the command changes DIR. If so, it holds DIR's lock from reading the plan to writing the last file. */
-  readonly changesDir?: true | ((given: OptionValues<Option>) => boolean);
-  /**
-   * Whether the command can change the cluster, even without changing DIR. As with `changesDir`, it then refuses to run
-   * on an outdated copy of DIR.
-   */
-  readonly changesCluster?: true | ((given: OptionValues<Option>) => boolean);
-  /**
-   * Whether the command only appends to the ledger of issued certificates, which needs no lock. That counts as a change
-   * to DIR only if the plan has `admins`.
-   */
-  readonly changesLedger?: true;
-  /**
-   * How the command uses the hosts. By default, they are checked for a newer copy of DIR before the command, and
-   * receive changed certificates after it. With `deploy`, the command updates the hosts itself. With `none`, it needs
-   * no hosts, or has to work even if DIR is outdated or has no CA.
-   */
-  readonly hosts?: (given: OptionValues<Option>) => GuardOptions['hosts'];
-  /**
-   * Whether the command applies the edited plan, or a part of it. Only such commands and urgent ones work in a DIR that
-   * has no record of the applied plan.
-   */
-  readonly applies?: (given: OptionValues<Option>) => 'plan' | 'part';
-  /** Whether the command ends access, saves a backup or repairs the cluster. The plan file can't stop it. */
-  readonly isUrgent?: true | ((given: OptionValues<Option>) => boolean);
-  /** Whether it may end access. On etcd, it then closes open connections with a restart. */
-  readonly endsAccess?: true | ((given: OptionValues<Option>) => boolean);
+  /** Selects the steps around the command. It is a function if the options decide what the command changes. */
+  readonly effects?: Effects | ((given: OptionValues<Option>) => Effects);
+  /** Whether it also takes endpoints from elsewhere: from DIR or a member's files, and from etcdctl's variables. */
+  readonly findsEndpoints?: true;
   /** Whether the command copies the running Node.js binary to other machines. */
   readonly copiesNode?: true;
 }
@@ -80,6 +57,18 @@ export const defineCommand = <Option extends string = never, Argument extends st
 export interface ParsedCommand extends CommandEntry<string, string> {
   /** The full command name: `init`, `cert list`. */
   readonly name: string;
+}
+
+/** The options that the steps honour, in any command that has them. */
+type StepOptions = Pick<Call, 'dryRun' | 'restart' | 'replaceCa'>;
+
+/** Describes a call of the command with these options, for the steps around it. */
+export function callOf<Option extends string>(
+  { name, effects }: Pick<CommandEntry<Option, string>, 'effects'> & { readonly name: string },
+  given: OptionValues<Option> & StepOptions,
+): Call {
+  const { dryRun, restart, replaceCa } = given;
+  return { name, ...(typeof effects === 'function' ? effects(given) : effects), dryRun, restart, replaceCa };
 }
 
 /** A command that parses its own arguments. */

@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import test from 'ava';
 import { putOperation } from '#cluster';
-import { readWorkspace, withSession } from '../../../../wizard/library/session.ts';
+import { readWorkspace, runAs } from '../../../../wizard/library/session.ts';
 import { planKeyRestore, restoreKeys } from '../../../../wizard/operations/recovery/missing-keys.ts';
 import { bothEngines } from '../../../support/engines.ts';
 import { etcdctlAs } from '../../../support/etcdctl.ts';
@@ -84,7 +84,7 @@ test('a listed backup is restored by its name, after mistakes and an interruptio
   }
   t.is((await read()).kvs.length, 0);
 
-  await withSession({ dir: cluster.dir }, {}, async (session) => {
+  await runAs('status', { dir: cluster.dir }, {}, async (session) => {
     const workspace = await readWorkspace(session);
     const { missing } = await planKeyRestore(workspace, client, { file: path, prefix: '/app/', skipHashCheck: false });
     t.is(await restoreKeys(workspace, client, path, missing.slice(0, 1)), 1);

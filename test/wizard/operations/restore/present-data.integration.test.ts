@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import test from 'ava';
-import { readWorkspace, withSession } from '../../../../wizard/library/session.ts';
+import { readWorkspace, runAs } from '../../../../wizard/library/session.ts';
 import { findPresentAccess } from '../../../../wizard/operations/restore/present-access.ts';
 import { withPresentData } from '../../../../wizard/operations/restore/present-data.ts';
 import { bothEngines } from '../../../support/engines.ts';
@@ -61,7 +61,7 @@ test('a member without a leader may have missed a withdrawal, so its access is c
   const client = rootClient(t, cluster);
   await until('m1 has no leader', async () => (await client.status(`https://127.0.0.1:${clientPort}`)).leader === 0n);
 
-  const { replacement } = await withSession({ dir: cluster.dir }, {}, async (session) => {
+  const { replacement } = await runAs('status', { dir: cluster.dir }, {}, async (session) => {
     const workspace = await readWorkspace(session);
     const sources = { serving: workspace.plan.members, findDisks: async () => [] };
     return withPresentData(workspace, sources, (present) => {

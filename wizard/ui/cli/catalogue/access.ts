@@ -32,10 +32,12 @@ export const accessCommands = {
       'quorate access apply': 'applies what quorate access plan shows; safe to repeat',
       'quorate access apply --prune --passwords new.txt': 'also deletes users and roles that the plan does not contain',
     },
-    changesDir: ({ endpoints, file }) => (endpoints ?? file) === undefined,
-    changesCluster: ({ endpoints }) => endpoints === undefined,
-    applies: () => 'part',
-    endsAccess: ({ endpoints }) => endpoints === undefined,
+    effects: ({ endpoints, file }) => ({
+      changesDir: (endpoints ?? file) === undefined,
+      changesCluster: endpoints === undefined,
+      applies: 'part',
+      endsAccess: endpoints === undefined,
+    }),
   }),
   'access export': defineCommand({
     summary: 'print users, roles and permissions of a cluster as YAML, for access plan and apply',

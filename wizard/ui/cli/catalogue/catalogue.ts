@@ -24,7 +24,7 @@ export const deploysPlan = (
   given: Partial<Record<'certificates' | 'restore' | 'remove' | 'recover', unknown>>,
 ): boolean => !(given.certificates || given.restore || given.remove || given.recover);
 
-const catalogue = {
+export const catalogue = {
   ...setupCommands,
   adopt: defineCommand({
     summary:
@@ -41,6 +41,7 @@ const catalogue = {
         'one endpoint is enough; exit code 2 if something is unsafe',
       'quorate adopt': 'updates the members in the plan after kubeadm or another tool has changed them',
     },
+    findsEndpoints: true,
   }),
   plan: defineCommand({
     summary:
@@ -58,6 +59,7 @@ const catalogue = {
       'git show origin/main:quorate/quorate.yaml | quorate plan --base /dev/stdin': 'what a branch changes',
       'quorate plan --json | jq .changes': 'machine-readable output',
     },
+    effects: { skipsRootKit: true },
   }),
   apply: defineCommand({
     summary: 'make the cluster match DIR/quorate.yaml: files, members, settings, users and roles',
@@ -78,9 +80,7 @@ const catalogue = {
       'quorate apply --yes': 'the same without questions; exit code 2 if something is left to you',
       'quorate apply --set quota-backend-bytes=8G': 'edits the plan, and applies it',
     },
-    changesDir: true,
-    applies: () => 'plan',
-    endsAccess: true,
+    effects: { changesDir: true, applies: 'plan', endsAccess: true, listsInstallers: true, needsUpload: true },
   }),
   up: defineCommand({
     summary: 'start the members of this machine as they were last applied, and print how to connect',
@@ -95,9 +95,7 @@ const catalogue = {
       'quorate up --detach': 'the members run until quorate down',
       'quorate up --detach m3': 'leaves the other members as they are',
     },
-    changesCluster: true,
-    hosts: () => 'none',
-    applies: () => 'part',
+    effects: { changesCluster: true, hosts: 'none', applies: 'if-confirmed', controlsMembers: true },
   }),
   down: defineCommand({
     summary: 'stop the members of this machine, and a portal in the background; the data is kept',
@@ -107,9 +105,14 @@ const catalogue = {
       'quorate down': 'quorate up --detach starts them again',
       'quorate down m3': 'refused if the cluster needs m3 for its quorum',
     },
-    changesCluster: true,
-    hosts: () => 'none',
-    isUrgent: true,
+    effects: {
+      changesCluster: true,
+      hosts: 'none',
+      isUrgent: true,
+      controlsMembers: true,
+      onlyStops: true,
+      skipsRootKit: true,
+    },
   }),
   restart: defineCommand({
     summary: 'restart members one at a time, the leader last, without losing the quorum or applying an edit',
@@ -119,8 +122,7 @@ const catalogue = {
       'quorate restart': 'for members that Quorate does not control, prints the commands; exit code 2',
       'quorate restart m2': 'starts m2 if it is stopped',
     },
-    changesCluster: true,
-    isUrgent: true,
+    effects: { changesCluster: true, isUrgent: true, controlsMembers: true },
   }),
   status: defineCommand({
     summary: 'show health, leader, Raft and store status of the members, and when certificates expire',
@@ -154,7 +156,7 @@ const catalogue = {
         'a cluster without a plan; one endpoint is enough',
       'quorate doctor /etc/kubernetes/manifests/etcd.yaml': 'a static-pod manifest',
     },
-    changesDir: ({ fix }) => fix === true,
+    effects: ({ fix }) => ({ changesDir: fix === true, grantsNothing: true }),
   }),
   deploy: defineCommand({
     copiesNode: true,
@@ -184,11 +186,13 @@ const catalogue = {
       'quorate deploy --script /media/usb': 'writes install-m1.sh and so on',
       'quorate deploy m2 --dry-run': 'shows the pending changes for the host of m2',
     },
-    changesDir: ({ dryRun }) => dryRun !== true,
-    changesCluster: true,
-    hosts: ({ recover, script }) => (recover === true ? 'none' : script === undefined ? 'deploy' : 'read'),
-    applies: (given) => (deploysPlan(given) ? 'plan' : 'part'),
-    endsAccess: (given) => !(given.script || given.certificates || given.restore || given.remove || given.recover),
+    effects: (given) => ({
+      changesDir: given.dryRun !== true,
+      changesCluster: true,
+      hosts: given.recover === true ? 'none' : given.script === undefined ? 'deploy' : 'read',
+      applies: deploysPlan(given) ? 'plan' : 'part',
+      endsAccess: deploysPlan(given) && !given.script,
+    }),
   }),
   bootstrap: defineCommand({
     summary: 'enable auth on a running cluster, with the users and roles of the plan, and verify it',
@@ -201,10 +205,7 @@ const catalogue = {
       ...jsonOption,
     },
     examples: { 'quorate bootstrap': 'for an etcd that was adopted, or started from plain files; safe to repeat' },
-    changesDir: true,
-    changesCluster: true,
-    applies: () => 'part',
-    endsAccess: true,
+    effects: { changesDir: true, changesCluster: true, applies: 'part', endsAccess: true },
   }),
   upkeep: defineCommand({
     summary:
@@ -224,8 +225,8 @@ const catalogue = {
       'quorate upkeep --install': 'on the machine with DIR; installs a system timer as root, otherwise a user timer',
       'quorate upkeep --status': 'exit code 1 if a task failed, or has missed two runs',
     },
-    // `upkeep` sets no `changesDir`, because it calls the guard itself. It can then pull and retry if DIR is outdated.
-    isUrgent: true,
+    // `upkeep` declares no change, because it runs the steps of a change itself. It can then pull and retry.
+    effects: { isUrgent: true },
   }),
   recover: defineCommand({
     summary: 'diagnose a broken cluster, and repair it after showing the steps and what may be lost',
@@ -246,10 +247,13 @@ const catalogue = {
       'quorate recover --replace m2=10.0.0.4 m3=10.0.0.5': 'two hosts are permanently lost; continues from the third',
       'quorate recover --backup /mnt/backups --identity key.txt': 'all data is gone',
     },
-    changesDir: ({ dryRun }) => dryRun !== true,
-    changesCluster: true,
-    hosts: ({ dryRun }) => (dryRun === true ? 'read' : 'check'),
-    isUrgent: true,
+    effects: ({ dryRun }) => ({
+      changesDir: dryRun !== true,
+      changesCluster: true,
+      hosts: dryRun === true ? 'read' : 'check',
+      isUrgent: true,
+      controlsMembers: true,
+    }),
   }),
   pull: defineCommand({
     summary:
@@ -267,12 +271,14 @@ const catalogue = {
       'quorate pull --identity key.txt --host admin@10.0.0.1': 'on a new machine, or in a CI job',
       'quorate pull --identity key.txt --from backups': 'after all hosts were lost; then quorate recover',
     },
+    effects: { skipsRootKit: true },
   }),
   logs: defineCommand({
     summary: "print the end of the members' logs",
     arguments: { '[members...]': 'names of members; by default all' },
     options: { '--lines <n>': 'number of lines of each member; by default 20' },
     examples: { 'quorate logs m2 --lines 200': 'over SSH, if it runs on a host' },
+    effects: { skipsRootKit: true },
   }),
   compact: defineCommand({
     summary: 'delete the history of keys; their current values stay',
@@ -290,7 +296,7 @@ const catalogue = {
     arguments: { '<folder>': 'where to write them, with a client certificate for Prometheus' },
     options: jsonOption,
     examples: { 'quorate monitoring /etc/prometheus/demo': 'run it again after the members or the CA change' },
-    changesDir: true,
+    effects: { changesDir: true, grantsNothing: true },
   }),
   ...certCommands,
   ...userCommands,
@@ -321,7 +327,7 @@ const catalogue = {
       'quorate kubeadm > kubeadm.yaml': 'the certificates for the control plane are in DIR/kubeadm',
       'quorate kubeadm --api-version v1beta3': 'for Kubernetes 1.22 to 1.30',
     },
-    changesDir: true,
+    effects: { changesDir: true },
   }),
   program: defineCommand({
     copiesNode: true,
@@ -338,6 +344,7 @@ const catalogue = {
       'quorate program quorate.deb': 'a package for Debian and Ubuntu',
       'quorate program quorate.image.tar': 'builds the container image that the static pod manifests refer to',
     },
+    effects: { skipsRootKit: true },
   }),
   completion: defineCommand({
     summary: 'print a script that completes commands, options, files and names in your shell',
@@ -346,10 +353,12 @@ const catalogue = {
       'source <(quorate completion bash)': 'in ~/.bashrc; the same for zsh in ~/.zshrc, after compinit',
       'quorate completion fish > ~/.config/fish/completions/quorate.fish': 'for fish',
     },
+    effects: { skipsRootKit: true },
   }),
   version: defineCommand({
     summary: 'print the version',
     examples: { 'quorate version': 'the same as quorate --version' },
+    effects: { skipsRootKit: true },
   }),
 };
 

@@ -39,7 +39,7 @@ export const certCommands = {
       'quorate cert issue proxy-client proxy1.example.org': "for etcd's gRPC proxy: without a common name",
       'quorate cert issue client app --csr app.csr --out .': 'signs a request; the private key stays with its owner',
     },
-    changesLedger: true,
+    effects: { changesLedger: true, skipsRootKit: true },
   }),
   'cert list': defineCommand({
     summary: 'list issued certificates; by default sorted by expiry date',
@@ -63,6 +63,7 @@ export const certCommands = {
       'quorate cert list --member m1 --state issued': 'valid certificates of m1',
       'quorate cert list --state revoked --json | jq .certificates': 'machine-readable output',
     },
+    effects: { skipsRootKit: true },
   }),
   'cert show': defineCommand({
     summary: 'show a certificate, or all certificates, keys and revocation lists in a folder',
@@ -75,6 +76,7 @@ export const certCommands = {
       'quorate cert show app': 'who issued it, when, and when it expires',
       'quorate cert show 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D': 'a serial number as openssl prints it',
     },
+    effects: { skipsRootKit: true },
   }),
   'cert revoke': defineCommand({
     summary: 'revoke certificates and give members the new revocation list',
@@ -91,9 +93,7 @@ export const certCommands = {
       'quorate cert revoke app --reason key-compromise': "for a leaked client kit; also replaces the user's password",
       'quorate cert revoke 41:BC:2F:12:2E:00:5E:EA:B4:C1:7F:86:03:00:4F:7D --yes': 'in a script',
     },
-    changesDir: true,
-    isUrgent: true,
-    endsAccess: true,
+    effects: { changesDir: true, isUrgent: true, endsAccess: true, needsUpload: true },
   }),
   'cert crl': defineCommand({
     summary: 'show the revocation list (CRL) and whether members have it, or renew it',
@@ -106,8 +106,7 @@ export const certCommands = {
       'quorate cert crl': 'number and date of the list, and whether every member has it',
       'quorate cert crl --renew --days 30': 'from cron, for clients that need a recent list',
     },
-    changesDir: ({ renew }) => renew === true,
-    isUrgent: true,
+    effects: ({ renew }) => ({ changesDir: renew === true, isUrgent: true, needsUpload: true, skipsRootKit: true }),
   }),
   'cert renew': defineCommand({
     summary: 'renew certificates: those named, or all that are due, 30 days before they expire',
@@ -128,8 +127,12 @@ export const certCommands = {
       'quorate cert renew m1 --new-key': 'both certificates of m1; a running member reloads them automatically',
       'quorate cert renew --check --metrics-file /var/lib/prometheus/node-exporter/quorate.prom': 'for monitoring',
     },
-    changesDir: ({ check, dryRun }) => check !== true && dryRun !== true,
-    isUrgent: true,
+    effects: ({ check, dryRun }) => ({
+      changesDir: check !== true && dryRun !== true,
+      isUrgent: true,
+      needsUpload: true,
+      skipsRootKit: true,
+    }),
   }),
   'cert rotate-ca': defineCommand({
     summary: 'replace the CA and all certificates while the cluster runs',
@@ -151,7 +154,7 @@ export const certCommands = {
       'quorate cert rotate-ca --cert next.crt --key next.key --root root.crt': "the same with your company's next CA",
       'quorate cert rotate-ca --finish': 'removes the old CA; safe to repeat',
     },
-    changesDir: ({ status }) => status !== true,
+    effects: ({ status }) => ({ changesDir: status !== true }),
   }),
   'cert export': defineCommand({
     summary: 'write a certificate with its key and chain in the format that another program needs',
@@ -184,6 +187,7 @@ export const certCommands = {
       'quorate cert export issued/server/lb.crt --format combined --out /etc/haproxy/lb.pem': 'all in one file',
       'quorate cert export m1 --format kubeadm --out pki': "the layout of kubeadm's /etc/kubernetes/pki",
     },
+    effects: { skipsRootKit: true },
   }),
   'cert passphrase': defineCommand({
     summary: 'set, change or remove the passphrase of the CA key',
@@ -197,8 +201,7 @@ export const certCommands = {
       'quorate cert passphrase --ca-passphrase-fd 3 --new-passphrase-fd 4 3< old 4< new': 'without a terminal',
       'quorate cert passphrase --remove': 'anyone who can read DIR/pki/ca.key can sign certificates then',
     },
-    changesDir: true,
-    isUrgent: true,
+    effects: { changesDir: true, isUrgent: true, skipsRootKit: true },
   }),
   'cert ca-import': defineCommand({
     summary: 'import an existing CA with its key',
@@ -216,9 +219,7 @@ export const certCommands = {
       'quorate cert ca-import issuing.crt issuing.key --root root.crt':
         'an intermediate CA; clients trust the root, and members only this CA',
     },
-    changesDir: true,
-    hosts: () => 'none',
-    applies: () => 'part',
+    effects: { changesDir: true, hosts: 'none', applies: 'part', skipsRootKit: true },
   }),
   'cert ca-request': defineCommand({
     summary: 'create a CA key and the certificate signing request for a root CA that is kept elsewhere',
@@ -229,9 +230,7 @@ export const certCommands = {
       "printf 'basicConstraints=critical,CA:TRUE,pathlen:1\\nkeyUsage=critical,keyCertSign,cRLSign\\nsubjectKeyIdentifier=hash\\n' >ext; openssl x509 -req -in ca.csr -CA root.crt -CAkey root.key -days 1825 -extfile ext -out ca.crt":
         "signs it with openssl, on the machine of the root CA; pathlen:1 allows the portal's CA below it",
     },
-    changesDir: true,
-    hosts: () => 'none',
-    applies: () => 'part',
+    effects: { changesDir: true, hosts: 'none', applies: 'part', skipsRootKit: true },
   }),
   'cert ca-install': defineCommand({
     summary: 'install the CA certificate that the root CA has signed: the first, a renewed or the next one',
@@ -246,9 +245,7 @@ export const certCommands = {
         'then run quorate init or apply, or for the next CA, quorate cert rotate-ca',
       'quorate cert ca-install renewed.crt --root root.crt': 'renewed for the same key; then run quorate apply',
     },
-    changesDir: true,
-    hosts: () => 'none',
-    applies: () => 'part',
+    effects: { changesDir: true, hosts: 'none', applies: 'part', skipsRootKit: true },
   }),
   'cert verify': defineCommand({
     summary: 'check certificates, keys and chains; exit code 1 for errors',
@@ -270,6 +267,7 @@ export const certCommands = {
       'quorate cert verify --endpoint db.example.org:2379 --ca ca.crt': 'any TLS server',
       'quorate cert verify --strict --json | jq .errors': 'for programs',
     },
+    effects: { skipsRootKit: true },
   }),
   'cert lint': defineCommand({
     summary: 'check certificates and revocation lists of any CA for compliance with RFC 5280',
@@ -279,5 +277,6 @@ export const certCommands = {
       'quorate cert lint server.crt ca.crl': 'prints each violation with its rule and section',
       'quorate cert lint --json /etc/kubernetes/pki/*.crt | jq .errors': 'for programs',
     },
+    effects: { skipsRootKit: true },
   }),
 };

@@ -53,8 +53,11 @@ export const setupCommands = {
         'also writes a script that installs each host',
       'quorate init --answers plan.yaml --dry-run': 'shows what a plan would create',
     },
-    changesCluster: ({ dryRun }) => dryRun !== true,
-    hosts: () => 'none',
-    applies: () => 'plan',
+    effects: ({ dryRun }) => ({
+      changesCluster: dryRun !== true,
+      hosts: 'none',
+      applies: 'plan',
+      listsInstallers: true,
+    }),
   }),
 };

@@ -33,6 +33,7 @@ export const kvCommands = {
       'quorate kv get --prefix /app/ --keys-only': 'lists keys',
       'quorate kv get /app/hello --print-value-only > hello.txt': 'in a script',
     },
+    findsEndpoints: true,
   }),
   'kv put': defineCommand({
     summary: 'write the value of a key',
@@ -42,12 +43,14 @@ export const kvCommands = {
       'quorate kv put /app/hello world': 'prints OK',
       'quorate kv put /app/config < config.json': 'the content of a file',
     },
+    findsEndpoints: true,
   }),
   'kv del': defineCommand({
     summary: 'delete keys, and print how many there were',
     arguments: range,
     options: { ...rangeOptions, ...asOption, ...connectionOptions, ...jsonOption },
     examples: { 'quorate kv del --prefix /app/old/': 'deletes all keys that begin with /app/old/' },
+    findsEndpoints: true,
   }),
   'kv watch': defineCommand({
     summary: 'print changes of keys as they are made, until Ctrl-C',
@@ -60,5 +63,6 @@ export const kvCommands = {
       '--json': 'print each change as a line of JSON',
     },
     examples: { 'quorate kv watch --prefix /app/': 'PUT or DELETE, the key and its value on a line each' },
+    findsEndpoints: true,
   }),
 };

@@ -20,14 +20,14 @@ export const memberCommands = {
       'quorate member add m4 10.0.0.4': 'also installs it on its host, if the cluster was deployed by quorate deploy',
       'quorate member add m4=10.0.0.4 m5=10.0.0.5': 'grows a cluster from three members to five',
     },
-    changesDir: true,
+    effects: { changesDir: true },
   }),
   'member remove': defineCommand({
     summary: 'remove a member without losing quorum, and revoke its certificates',
     arguments: { '<name>': 'name of the member' },
     options: { '-y, --yes': 'do not ask', ...jsonOption },
     examples: { 'quorate member remove m4': 'safe to repeat if it was interrupted' },
-    changesDir: true,
+    effects: { changesDir: true, grantsNothing: true },
   }),
   'member replace': defineCommand({
     summary: 'replace a broken member by an empty one with new keys, at the same or another address',
@@ -36,7 +36,6 @@ export const memberCommands = {
       '[address]':
         'HOST, HOST:CLIENTPORT, HOST:CLIENTPORT,PEERPORT, or the SSH login USER@HOST; for a peer network, append ,PEERHOST',
     },
-    changesDir: true,
     options: {
       '-y, --yes': 'do not ask',
       '--force-new-cluster':
@@ -48,6 +47,6 @@ export const memberCommands = {
       'quorate member replace m3': 'the new member copies its data from the others',
       'quorate member replace m3 --yes --force-new-cluster': 'even if the data of a majority is lost',
     },
-    isUrgent: true,
+    effects: { changesDir: true, isUrgent: true },
   }),
 };

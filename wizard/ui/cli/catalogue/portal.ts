@@ -25,9 +25,7 @@ export const portalCommands = {
       'quorate invite --from people.csv > links.csv':
         'reads a CSV export from a spreadsheet; --role and --until fill empty cells',
     },
-    changesDir: true,
-    changesCluster: true,
-    isUrgent: ({ withdraw }) => withdraw === true,
+    effects: ({ withdraw }) => ({ changesDir: true, changesCluster: true, isUrgent: withdraw === true }),
   }),
   portal: defineCommand({
     summary: 'run the web page where users get and renew their certificates',
@@ -43,7 +41,7 @@ export const portalCommands = {
     summary: 'print a link to the page with users, requests, devices, roles and history',
     options: jsonOption,
     examples: { 'quorate portal admin': 'the link signs in one browser, for an hour' },
-    changesCluster: true,
+    effects: { changesCluster: true },
   }),
   'portal check': defineCommand({
     summary: 'test the single sign-on (SSO) settings: sign in, and print the claims and the resulting roles',
@@ -70,6 +68,7 @@ export const portalCommands = {
       "quorate join 'https://db1:8443/#9fQ…'": "single sign-on; the portal's page shows the address",
       "quorate join 'https://db1:8443/#9fQ…' --token-env ID_TOKEN": 'in a job that portal.jobs in the plan describes',
     },
+    effects: { skipsRootKit: true },
   }),
   'device list': defineCommand({
     summary: 'list the devices that have a certificate from the portal, and when each was last renewed',
@@ -86,8 +85,6 @@ export const portalCommands = {
       ...jsonOption,
     },
     examples: { "quorate device revoke 272104de --reason 'left on a train'": 'its key never gets a certificate again' },
-    changesDir: true,
-    isUrgent: true,
-    endsAccess: true,
+    effects: { changesDir: true, isUrgent: true, endsAccess: true },
   }),
 };

@@ -61,7 +61,6 @@ export const snapshotCommands = {
       'quorate snapshot restore demo.db --keep-users --data-dir /var/lib/quorate --name m1 --initial-cluster m1=https://a:2380,m2=https://b:2380 --initial-advertise-peer-urls https://a:2380':
         'on the host of a member; use the same file on each host',
     },
-    changesDir: ({ dataDir }) => dataDir === undefined,
-    isUrgent: true,
+    effects: ({ dataDir }) => ({ changesDir: dataDir === undefined, isUrgent: true, controlsMembers: true }),
   }),
 };

@@ -43,7 +43,7 @@ export const userCommands = {
       'quorate user add ann bob eve --role app-writer --pack kits':
         'writes kits/ann.kit, kits/bob.kit and kits/eve.kit',
     },
-    changesDir: true,
+    effects: { changesDir: true },
   }),
   'user grant': defineCommand({
     summary: 'give a user prefixes or roles, in the plan and the store',
@@ -54,7 +54,7 @@ export const userCommands = {
       'quorate user grant ann app-writer': "if all of ann's roles end, a terminal proposes the same date",
       'quorate user grant ann root --until 2h': 'the role ends by itself',
     },
-    changesDir: true,
+    effects: { changesDir: true },
   }),
   'user revoke': defineCommand({
     summary: 'revoke prefixes or roles from a user; their certificates stay valid',
@@ -64,9 +64,7 @@ export const userCommands = {
       'quorate user revoke ann --write /billing/': 'ann keeps any read access',
       'quorate user revoke ann app-writer': 'takes effect immediately',
     },
-    changesDir: true,
-    isUrgent: true,
-    endsAccess: true,
+    effects: { changesDir: true, isUrgent: true, endsAccess: true },
   }),
   'user remove': defineCommand({
     summary: 'remove users from plan and store, and revoke their certificates',
@@ -76,9 +74,7 @@ export const userCommands = {
       'quorate user remove ann': 'safe to repeat if it was interrupted or the cluster was down',
       'quorate user remove ann bob': 'etcd restarts only once',
     },
-    changesDir: true,
-    isUrgent: true,
-    endsAccess: true,
+    effects: { changesDir: true, isUrgent: true, endsAccess: true },
   }),
   'user export': defineCommand({
     summary: "write a user's client kit into one file, to hand it over",
@@ -92,6 +88,7 @@ export const userCommands = {
       'quorate user export ann': 'it has the private key, so send it securely',
       'quorate user export ann --out ann.kit': 'ann opens it with quorate user kit',
     },
+    effects: { skipsRootKit: true },
   }),
   'user reset': defineCommand({
     summary:
@@ -99,8 +96,7 @@ export const userCommands = {
     arguments: { '<name>': 'user name' },
     options: { ...restartOptions, ...jsonOption },
     examples: { 'quorate user reset ann': 'for a lost laptop; ann keeps her roles' },
-    changesDir: true,
-    endsAccess: true,
+    effects: { changesDir: true, endsAccess: true },
   }),
   'user passwd': defineCommand({
     summary: 'replace the password of a user, and test the new one',
@@ -114,9 +110,7 @@ export const userCommands = {
       'quorate user passwd patroni': 'writes it to the client kit; for a user without one, prints it once',
       'quorate user passwd patroni --password-stdin': 'at a terminal, asks for it',
     },
-    changesDir: true,
-    isUrgent: true,
-    endsAccess: true,
+    effects: { changesDir: true, isUrgent: true, endsAccess: true },
   }),
   'user list': defineCommand({
     summary: 'list the users with their roles, and when their certificates expire',
@@ -147,6 +141,7 @@ export const userCommands = {
       'quorate user renew ~/ann --watch': 'for a kit from quorate join; without --watch it is renewed once',
       'quorate user renew ann --request ann.csr': 'after the user ran quorate user request ann --key ann.key',
     },
+    effects: { skipsRootKit: true },
   }),
   'user request': defineCommand({
     summary: 'on the machine of the user: create a key and a certificate signing request, or request another role',
@@ -166,6 +161,7 @@ export const userCommands = {
         'before the certificate expires; the administrator runs quorate user renew',
       "quorate user request ~/ann --role ops --until 8h --reason 'on call'": 'an administrator has to approve it',
     },
+    effects: { skipsRootKit: true },
   }),
   'user approve': defineCommand({
     summary: 'approve a pending access request or key from the portal, or a certificate signing request',
@@ -184,15 +180,14 @@ export const userCommands = {
       'quorate user approve ann.csr --role app-writer': 'adds ann to the plan and the store, writes DIR/users/ann',
       "quorate user approve ann.csr --role app-writer --fingerprint '2721 04de 7eb3 5fb4 68ad'": 'in a script',
     },
-    changesDir: true,
+    effects: { changesDir: true },
   }),
   'user reject': defineCommand({
     summary: 'reject a pending access request or key from the portal',
     arguments: { '<name>': 'user name' },
     options: { '--reason <text>': 'shown to the user, and kept in the history' },
     examples: { "quorate user reject ann --reason 'ask for app-reader'": 'ann can ask again' },
-    changesDir: true,
-    isUrgent: true,
+    effects: { changesDir: true, isUrgent: true },
   }),
   'user kit': defineCommand({
     summary: 'set up a client kit on the machine of the user, and test the connection and its permissions',

@@ -7,6 +7,8 @@ import { planFile } from '../../../dir/layout.ts';
 import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/plan-store.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
+import type { Call } from '../../../operations/steps/context.ts';
+import { runSteps } from '../../../operations/steps/steps.ts';
 import { formatFields } from '../../../plan/differences.ts';
 import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
@@ -44,16 +46,22 @@ async function describePending(context: Context): Promise<string | undefined> {
   return fields.length === 0 ? undefined : `the plan has pending edits of ${formatFields(fields)}`;
 }
 
+const applyingEdits: Call = {
+  name: 'up',
+  isPart: true,
+  changesDir: true,
+  applies: 'plan',
+  endsAccess: true,
+  controlsMembers: true,
+};
+
 async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise<string | undefined> {
   const pending = await describePending(context);
   // Starting some members, or an empty cluster, is a repair, and no time for other changes.
   const isRepair = (given.members ?? []).length > 0 || given.newCluster === true;
   if (pending === undefined || isRepair || !(given.yes === true || context.terminal.interactive)) return pending;
-  const { guardChange } = await import('../../../operations/guard.ts');
-  const code = await guardChange(
-    context,
-    { name: 'up', changesDir: true, applies: 'plan', endsAccess: true },
-    async () => ((await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled),
+  const code = await runSteps({ session: context, call: applyingEdits }, async () =>
+    (await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled,
   );
   return code === exitCodes.done ? undefined : pending;
 }

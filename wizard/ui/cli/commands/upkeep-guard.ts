@@ -2,14 +2,14 @@
 // has changed the cluster.
 
 import { takeLock } from '../../../dir/lock.ts';
+import { runSteps } from '../../../operations/steps/steps.ts';
 import { recordRefusedUpkeep } from '../../../operations/upkeep/upkeep.ts';
 import { type ExitCode, WizardError } from '../../../util/errors/errors.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
-import { runGuarded } from '../guard.ts';
 
 const lockTimeoutMs = 15 * 60_000;
-/** How often to try the guard. Each attempt waits up to 90 s for the lease on the hosts. */
+/** How often to try. Each attempt waits up to 90 s for the lease on the hosts. */
 const maxAttempts = 10;
 
 const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
@@ -27,7 +27,7 @@ async function waitForDir({ dir, signal, report }: Context): Promise<void> {
 }
 
 /**
- * Prepares another attempt after the guard has refused, by pulling DIR if it is outdated. Rethrows `refusal` if
+ * Prepares another attempt after a refusal, by pulling DIR if it is outdated. Rethrows `refusal` if
  * retrying would not help.
  */
 async function prepareRetry(context: Context, { identity }: Options<'upkeep'>, refusal: unknown): Promise<void> {
@@ -39,7 +39,7 @@ async function prepareRetry(context: Context, { identity }: Options<'upkeep'>, r
 }
 
 /**
- * Runs upkeep under the guard, and retries if the guard refuses. A final refusal is recorded as upkeep's result.
+ * Runs upkeep inside the steps of a change, and retries if they refuse. A final refusal is recorded as upkeep's result.
  * @param run - Has to read the plan itself, since a pull may replace it.
  */
 export async function runUpkeepGuarded(
@@ -53,8 +53,9 @@ export async function runUpkeepGuarded(
     hasStarted = true;
     return run();
   };
+  const call = { name: 'upkeep', changesCluster: true, isUrgent: true };
   const attempt = (count: number): Promise<ExitCode> =>
-    runGuarded({ name: 'upkeep', changesCluster: true }, context, given, start).catch(async (error: unknown) => {
+    runSteps({ session: context, call }, start).catch(async (error: unknown) => {
       if (hasStarted || count === maxAttempts) throw error;
       await prepareRetry(context, given, error);
       return attempt(count + 1);

@@ -1,11 +1,11 @@
 import { noEdit } from '../../../../dir/plan-draft.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
+import { runSteps } from '../../../../operations/steps/steps.ts';
 import type { Plan } from '../../../../plan/plan.ts';
 import { addPortal, portalEdit } from '../../../../portal/placement.ts';
 import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { runGuarded } from '../../guard.ts';
 
 /**
  * Writes the portal's files, and returns the plan. Adding the portal or changing its host edits the plan, so an
@@ -19,7 +19,7 @@ export async function addPortalGuarded(context: Context, given: Options<'portal'
     await addPortal(context, placement);
     return exitCodes.done;
   };
-  // With `hosts`, the guard uploads nothing afterwards.
-  await runGuarded({ name: 'portal', changesDir: true, hosts: () => 'check' }, context, given, add);
+  // With `hosts`, nothing is uploaded afterwards.
+  await runSteps({ session: context, call: { name: 'portal', changesDir: true, hosts: 'check' } }, add);
   return (await reopenWorkspace(context)).plan;
 }

@@ -4,6 +4,7 @@ import { readTextIfPresent } from '#pki';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
 import { kitFiles, kitFolder } from '../../../../dir/layout.ts';
 import { type PortalAddress, parsePortalAddress } from '../../../../operations/portal/contact.ts';
+import { runSteps } from '../../../../operations/steps/steps.ts';
 import { verifyKeyPossession } from '../../../../operations/users/approve.ts';
 import { requireUser } from '../../../../operations/users/refusals.ts';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../../portal/client/reload.ts';
@@ -13,7 +14,6 @@ import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { runGuarded } from '../../guard.ts';
 import { renewAndReport } from '../cert/renew.ts';
 import { readPlan } from '../plan-file.ts';
 
@@ -49,10 +49,11 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   if (request !== undefined) await verifyKeyPossession(dir, name, request);
   const keyFile = join(dir, kitFiles(name).key);
   const oldKey = await readTextIfPresent(keyFile);
-  // Only this form of the command changes DIR, so it calls the guard here instead of declaring `changesDir`.
+  // Only this form of the command changes DIR, so the catalogue can't declare it.
   const renew = async (): Promise<ExitCode> =>
     (await renewAndReport(context, { names: [name], days: given.days })).code;
-  const code = await runGuarded({ name: 'user renew', changesDir: true }, context, given, renew);
+  const call = { name: 'user renew', changesDir: true, skipsRootKit: true };
+  const code = await runSteps({ session: context, call }, renew);
   if (code !== exitCodes.done) return code;
   const hasNewKey = oldKey !== (await readTextIfPresent(keyFile));
   const renewed = application === undefined && !hasNewKey ? kitFiles(name).certificate : kitFolder(name);
