@@ -8,8 +8,8 @@ import type { Context, GlobalOptions, Operands, ParsedCommand } from '../cli/com
 import type { CommandResult } from '../cli/result.ts';
 
 /**
- * The commands that have no result, because they hold a dialogue, relay lines or run until they are stopped. They print
- * as they go, and return only their exit code.
+ * The commands that can hold a dialogue, relay lines or run until they are stopped. They print as they go, and return
+ * only their exit code. All others return their result.
  */
 type StreamingCommand = 'init' | 'up' | 'logs' | 'kv watch' | 'portal' | 'user renew';
 

@@ -58,8 +58,8 @@ export function printSummary(terminal: Terminal, { verifications = [], ...outcom
 }
 
 /**
- * Prints a result as text or JSON, and returns its exit code. A command calls this only for work that it runs in a
- * guard of its own, or for another command.
+ * Prints a result as text or JSON, and returns its exit code. A command calls this only for another command that it
+ * runs, or inside its own call of `runSteps`.
  * @throws the result's `failure`
  */
 export async function printResult(

@@ -65,11 +65,11 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
   if (given.status === true) return showStatus(context, plan);
   if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context);
   const run = given.install === true ? install : runTasks;
-  // Print inside the guard, which may still ask or fail.
+  // Print inside the steps, because the later ones may ask or fail.
   const exitCode = await runUpkeepGuarded(context, given, async () =>
     printResult(context.terminal, given, await run(context, given, await readPlanOrStandalone(context))),
   );
-  // Verify outside the guard, because it holds the lease on the hosts, which the timer's run needs.
+  // Verify outside the steps, because they hold the lease on the hosts, which the timer's run needs.
   if (given.install === true && hasSystemd()) await verifyTimer(context, plan);
   return { exitCode };
 }

@@ -20,14 +20,14 @@ import {
 } from '../../../../operations/upkeep/renew.ts';
 import { type Plan, rootUserAndRole } from '../../../../plan/plan.ts';
 import { certificateDaysRule } from '../../../../plan/rules.ts';
-import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
+import { exitCodes } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { pluralize } from '../../../../util/format.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import type { Fact } from '../../layout.ts';
-import { type CommandResult, printResult } from '../../result.ts';
+import type { CommandResult } from '../../result.ts';
 import { readPlanOrStandalone } from '../plan-file.ts';
 import { checkCertificates, inventoryEntryJson } from './check.ts';
 import { refusePendingKeyTypes } from './pending-edits.ts';
@@ -36,13 +36,6 @@ export async function certRenewCommand(context: Context, given: Options<'cert re
   const { renewed, result } = await renewInDir(context, given);
   suggestNextSteps(context, renewed);
   return result;
-}
-
-export async function renewAndReport(
-  context: Context,
-  given: Options<'cert renew'>,
-): Promise<{ readonly code: ExitCode }> {
-  return { code: await printResult(context.terminal, given, (await renewInDir(context, given)).result) };
 }
 
 /** Returns the command's result, and the renewed certificates, whose copies elsewhere are now outdated. */

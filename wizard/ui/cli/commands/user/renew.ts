@@ -14,7 +14,8 @@ import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
-import { renewAndReport } from '../cert/renew.ts';
+import { printResult } from '../../result.ts';
+import { renewInDir } from '../cert/renew.ts';
 import { readPlan } from '../plan-file.ts';
 
 /** Runs `quorate user renew`. The argument is a user in DIR, or the folder of a kit that came from a portal. */
@@ -51,7 +52,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const oldKey = await readTextIfPresent(keyFile);
   // Only this form of the command changes DIR, so the catalogue can't declare it.
   const renew = async (): Promise<ExitCode> =>
-    (await renewAndReport(context, { names: [name], days: given.days })).code;
+    printResult(terminal, given, (await renewInDir(context, { names: [name], days: given.days })).result);
   const call = { name: 'user renew', changesDir: true, skipsRootKit: true };
   const code = await runSteps({ session: context, call }, renew);
   if (code !== exitCodes.done) return code;
