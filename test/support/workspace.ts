@@ -4,6 +4,7 @@ import { type Session, silentReporter } from '../../wizard/dir/session.ts';
 import { openWorkspace, type Workspace } from '../../wizard/members/workspace.ts';
 import { recordAccessInStore } from '../../wizard/operations/local/withdrawals.ts';
 import type { Plan } from '../../wizard/plan/plan.ts';
+import { Downloads } from '../../wizard/util/cached.ts';
 
 /** A workspace for calling the code below the commands. It prints nothing, and agrees to every question. */
 export const testWorkspace = (dir: string, plan: Plan, session: Partial<Session> = {}): Workspace =>
@@ -14,6 +15,8 @@ export const testWorkspace = (dir: string, plan: Plan, session: Partial<Session>
       now: () => new Date(),
       passphrases: noPassphrases,
       confirm: async () => true,
+      upload: { isDeclined: false },
+      downloads: new Downloads(),
       report: silentReporter,
       ...session,
     },

@@ -15,6 +15,7 @@ import type { StepRequest } from '../operations/steps/context.ts';
 import { runSteps } from '../operations/steps/steps.ts';
 import { catalogue } from '../ui/cli/catalogue/catalogue.ts';
 import { callOf } from '../ui/cli/command.ts';
+import { Downloads } from '../util/cached.ts';
 import { exitCodes, WizardError } from '../util/errors/errors.ts';
 import { withDir } from '../util/errors/hints.ts';
 import { addStoreHint } from '../util/errors/store-hints.ts';
@@ -57,6 +58,8 @@ export function runAs<Result>(
       now: () => new Date(),
       passphrases: passphrasesOf(caPassphrase),
       confirm: async () => true,
+      upload: { isDeclined: false },
+      downloads: new Downloads(),
       report: reporterOf(onWarning),
     },
     call: callOf({ name, ...catalogue[name] }, { restart: given.restart }),

@@ -1,5 +1,4 @@
 import type { RevocationResult } from '../certificates/revoking.ts';
-import type { Session } from '../dir/session.ts';
 import type { PendingChange } from '../members/runtime/runtime.ts';
 import { runtimeFor } from '../members/runtime/runtimes.ts';
 import type { Workspace } from '../members/workspace.ts';
@@ -12,14 +11,10 @@ import { pluralize } from '../util/format.ts';
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
 
-/** The `confirm` callbacks of commands in which the user declined an upload, so that a command asks only once. */
-const declined = new WeakSet<Session['confirm']>();
-
 async function mayUpload(workspace: Workspace, names: readonly string[]): Promise<boolean> {
-  if (declined.has(workspace.confirm)) return false;
-  const isAgreed = await workspace.runtime.driver.confirmChange(workspace, names);
-  if (!isAgreed) declined.add(workspace.confirm);
-  return isAgreed;
+  const { upload, runtime } = workspace;
+  upload.isDeclined ||= !(await runtime.driver.confirmChange(workspace, names));
+  return !upload.isDeclined;
 }
 
 /**
@@ -89,7 +84,7 @@ export async function prepareUpload(
     const pending = await workspace.runtime.driver.pendingChanges(dir);
     const isOwn = isNeeded || pending.some(isNew);
     await uploadAtEnd(workspace, isOwn);
-    if (isOwn && !mayDecline && declined.has(workspace.confirm))
+    if (isOwn && !mayDecline && workspace.upload.isDeclined)
       leaveStep(workspace.report, describeMissingUpload(membersWith(pending, 'certificates')));
   };
 }

@@ -20,3 +20,22 @@ export function memoizeRecent<Contents extends readonly Content[], Result>(
     return latest.result;
   };
 }
+
+/** What one command has fetched. It waits for each download once, and installs the release that it has previewed. */
+export class Downloads {
+  readonly #started = new Map<string, Promise<unknown>>();
+
+  /**
+   * Calls `fetch` unless this key has a result. After a failure the next call tries again, because the wizard offers to
+   * repeat a step.
+   * @param isFinal - Whether to remember a failure instead.
+   */
+  once<Result>(key: string, fetch: () => Promise<Result>, isFinal?: (error: unknown) => boolean): Promise<Result> {
+    const start = (): Promise<Result> =>
+      fetch().catch((error: unknown) => {
+        if (!isFinal?.(error)) this.#started.delete(key);
+        throw error;
+      });
+    return this.#started.getOrInsertComputed(key, start) as Promise<Result>;
+  }
+}

@@ -11,6 +11,7 @@ import { printPlan } from '../../../wizard/plan/print.ts';
 import type { Context } from '../../../wizard/ui/cli/command.ts';
 import { Passphrases } from '../../../wizard/ui/cli/passphrases.ts';
 import { Terminal } from '../../../wizard/ui/cli/terminal.ts';
+import { Downloads } from '../../../wizard/util/cached.ts';
 import { startMember } from '../../cluster/api/member.ts';
 import type { TlsFiles } from '../../support/certificates.ts';
 import { temporaryFolder } from '../../support/folders.ts';
@@ -112,6 +113,8 @@ export function createContext(dir: string, environment: Context['environment'] =
     now: () => new Date(),
     passphrases: new Passphrases({ terminal, environment, descriptor: undefined, askForNew: false }),
     confirm: async () => false,
+    upload: { isDeclined: false },
+    downloads: new Downloads(),
     run: (words) => Promise.reject(new Error(`unexpected command: ${words.join(' ')}`)),
   };
 }

@@ -7,6 +7,8 @@ import type { ChannelPool } from '#cluster';
 export interface CommandTransport {
   /** The Unix socket that leads to this port; undefined to connect directly. */
   socketFor(host: string, port: number): Promise<string | undefined>;
+  /** The ports, by member name, on which local members start while their clients must not find them. */
+  readonly hiddenPorts?: ReadonlyMap<string, number>;
   /** Prints a line for `--debug`. */
   readonly debug?: ((text: string) => void) | undefined;
 }

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { machine } from 'node:os';
 import { basename } from 'node:path';
+import type { Downloads } from '../../util/cached.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { usageError } from '../../util/errors/usage.ts';
@@ -62,6 +63,7 @@ export interface PlatformOptions extends DownloadOptions {
   readonly node?: string | undefined;
   /** The version that the cluster's hosts had. */
   readonly lastNodeVersion?: string | undefined;
+  readonly downloads: Downloads;
   /** May be called several times with the same text. */
   readonly warn: (text: string) => void;
 }
@@ -123,24 +125,12 @@ async function officialOrOwnPlatform(wanted: string, options: PlatformOptions): 
   }
 }
 
-/**
- * By operation. Each tries a download only once, so that it waits once, and installs the release that it has previewed.
- */
-const attempts = new WeakMap<AbortSignal, Map<string, Promise<Platform>>>();
-
 function officialPlatform(version: string, options: PlatformOptions): Promise<Platform> {
+  const { downloads, firstResponseMs } = options;
   const cpu = cpuOf(options.architecture ?? ownArchitecture());
-  const key = `${version} ${cpu} ${options.firstResponseMs}`;
-  const known = attempts.get(options.signal) ?? new Map<string, Promise<Platform>>();
-  const platform =
-    known.get(key) ?? downloadNode(version, cpu, options).then((path) => platformOfArchive(path, options));
-  attempts.set(options.signal, known.set(key, platform));
-  // The wizard offers to repeat a step that has failed.
-  platform.catch((error: unknown) => {
-    const isTolerated = options.firstResponseMs !== undefined && error instanceof UnavailableError;
-    if (!isTolerated) known.delete(key);
-  });
-  return platform;
+  const fetch = async () => platformOfArchive(await downloadNode(version, cpu, options), options);
+  const isTolerated = (error: unknown) => firstResponseMs !== undefined && error instanceof UnavailableError;
+  return downloads.once(`node ${version} ${cpu} ${firstResponseMs}`, fetch, isTolerated);
 }
 
 function cpuOf(architecture: string): string {

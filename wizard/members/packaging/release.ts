@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import type { Downloads } from '../../util/cached.ts';
 import type { LibraryRequirements } from './elf.ts';
 import type { TarEntry } from './tar.ts';
 
@@ -78,6 +79,7 @@ export interface ReleaseRequest extends ReleaseOptions {
   /** The name of the folder in /opt, or of the image. */
   readonly service: string;
   readonly signal: AbortSignal;
+  readonly downloads: Downloads;
   readonly say: (text: string) => void;
   readonly warn: (text: string) => void;
   readonly progress: (text: string) => void;

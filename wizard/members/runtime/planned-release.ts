@@ -36,12 +36,17 @@ export async function hostRelease(plan: Plan, request: ReleaseRequest): Promise<
   );
 }
 
-/** Returns the abort signal and the reporting callbacks of a `ReleaseRequest`, taken from the session. */
+/** Returns the part of a `ReleaseRequest` that comes from the session. */
 export const releaseCallbacks = ({
   signal,
+  downloads,
   report,
-}: Pick<Session, 'signal' | 'report'>): Pick<ReleaseRequest, 'signal' | 'say' | 'warn' | 'progress'> => ({
+}: Pick<Session, 'signal' | 'downloads' | 'report'>): Pick<
+  ReleaseRequest,
+  'signal' | 'downloads' | 'say' | 'warn' | 'progress'
+> => ({
   signal,
+  downloads,
   say: (text) => report.sayOnce(text),
   warn: (text) => report.warnOnce(text),
   progress: report.progress,

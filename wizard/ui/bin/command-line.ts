@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
 import { pkiFolder, planFile } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
+import { Downloads } from '../../util/cached.ts';
 import { type ExitCode, exitCodes } from '../../util/errors/errors.ts';
 import { type NextStep, withCaller } from '../../util/errors/hints.ts';
 import { addStoreHint } from '../../util/errors/store-hints.ts';
@@ -43,11 +44,12 @@ export interface Invocation {
   readonly outer?: Shared;
 }
 
-/** What a command shares with those that it runs, so that nothing is asked or checked twice. */
+/** What a command shares with those that it runs, so that nothing is asked, fetched or checked twice. */
 interface Shared {
   readonly passphrases: Passphrases;
   /** The questions of `confirmRisk` to which the user has agreed. */
   readonly acceptedRisks: Set<string>;
+  readonly downloads: Downloads;
   readonly isChecked?: boolean | undefined;
 }
 
@@ -59,9 +61,11 @@ function resolveDir(given: string | undefined): string {
 const newShared = ({ terminal, environment }: Invocation, { caPassphraseFd, yes }: GlobalOptions): Shared => ({
   passphrases: new Passphrases({ terminal, environment, descriptor: caPassphraseFd, askForNew: yes !== true }),
   acceptedRisks: new Set(),
+  downloads: new Downloads(),
 });
 
-function sessionOf(invocation: Invocation, given: GlobalOptions, { passphrases, acceptedRisks }: Shared): Session {
+function sessionOf(invocation: Invocation, given: GlobalOptions, shared: Shared): Session {
+  const { passphrases, acceptedRisks, downloads } = shared;
   const { environment, terminal, signal, now } = invocation;
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.ts')).confirm(question));
@@ -72,7 +76,17 @@ function sessionOf(invocation: Invocation, given: GlobalOptions, { passphrases, 
     return acceptedRisks.has(question);
   };
   const dir = resolveDir(given.dir || environment.QUORATE_DIR);
-  return { dir, signal, now, passphrases, confirm, confirmRisk, report: terminal };
+  return {
+    dir,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    confirmRisk,
+    upload: { isDeclined: false },
+    downloads,
+    report: terminal,
+  };
 }
 
 function contextOf(invocation: Invocation, { dir }: GlobalOptions, shared: Shared, session: Session): Context {

@@ -14,6 +14,7 @@ import {
 import { readElfRequirements } from '../../../../wizard/members/packaging/elf.ts';
 import { includedRelease } from '../../../../wizard/members/packaging/included.ts';
 import { checkSelfContained, ownPlatform } from '../../../../wizard/members/packaging/own-platform.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import { version } from '../../../../wizard/version.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { quorate } from '../../../support/quorate.ts';
@@ -80,6 +81,7 @@ test("a host's release lacks the module for tokens, and the glibc which that nee
     service: 'quorate',
     architecture: machine(),
     signal: new AbortController().signal,
+    downloads: new Downloads(),
     progress() {},
     say() {},
     warn() {},

@@ -8,6 +8,7 @@ import { includedImage, includedRelease } from '../../../../wizard/members/packa
 import { defaultNodeVersion } from '../../../../wizard/members/packaging/node-versions.ts';
 import { choosePlatform } from '../../../../wizard/members/packaging/platform.ts';
 import type { InstalledRelease, ReleaseRequest } from '../../../../wizard/members/packaging/release.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import { version } from '../../../../wizard/version.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { oldNodeVersion, writeNodeMirror } from './node-mirror.ts';
@@ -35,6 +36,7 @@ async function setUp(t: ExecutionContext, respond?: RequestListener) {
     service: 'quorate',
     lastNodeVersion: patched.nodeVersion,
     signal: new AbortController().signal,
+    downloads: new Downloads(),
     say: () => {},
     progress: () => {},
     warn: (text) => void warnings.push(text),

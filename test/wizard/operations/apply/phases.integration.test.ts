@@ -7,6 +7,7 @@ import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { reopenWorkspace } from '../../../../wizard/members/workspace.ts';
 import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.ts';
 import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
 import { endsBroken } from '../../../support/final-checks/index.ts';
 import { isAlive, plannedCluster, type TestCluster } from '../../../support/local-cluster.ts';
@@ -56,6 +57,8 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
     now: () => new Date(),
     passphrases: noPassphrases,
     confirm: async () => true,
+    upload: { isDeclined: false },
+    downloads: new Downloads(),
     report: { ...silentReporter, progress },
   };
   const workspace = await reopenWorkspace(await withPendingEdits(session));

@@ -10,6 +10,7 @@ import { observeHealth } from '../../../../wizard/operations/health/observe.ts';
 import { findProblems } from '../../../../wizard/operations/health/problems.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 import { problemLines, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import type { TestCluster } from '../../../support/local-cluster.ts';
 
 export interface ExpectedProblem {
@@ -39,6 +40,8 @@ export function observeSilently(t: ExecutionContext, cluster: TestCluster): Prom
     now: () => new Date(),
     passphrases: noPassphrases,
     confirm: fail,
+    upload: { isDeclined: false },
+    downloads: new Downloads(),
     report: {
       say: fail,
       progress: fail,

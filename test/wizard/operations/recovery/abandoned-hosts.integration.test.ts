@@ -8,6 +8,7 @@ import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { openWorkspace } from '../../../../wizard/members/workspace.ts';
 import { revokeMemberKeys } from '../../../../wizard/operations/recovery/plan-changes.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import { startEtcd } from '../../../support/etcd.ts';
 import { prepared } from '../../../support/prepared-cluster.ts';
 import { runHere } from '../../../support/quorate.ts';
@@ -21,7 +22,13 @@ async function abandonHost(t: ExecutionContext) {
   const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
   const open = async (host: string) =>
     openWorkspace(
-      { ...session, report: silentReporter, confirm: async () => true },
+      {
+        ...session,
+        report: silentReporter,
+        upload: { isDeclined: false },
+        downloads: new Downloads(),
+        confirm: async () => true,
+      },
       await previewPlanEdit({ dir }, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
     );
   const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];

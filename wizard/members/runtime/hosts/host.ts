@@ -14,7 +14,7 @@ import type { DeploymentContext, FileContents } from './tree.ts';
 /** The context of operations on hosts, which must run within `withSshPool`. */
 export interface HostContext
   extends DeploymentContext,
-    Pick<Session, 'signal' | 'report' | 'confirmRisk' | 'now' | 'isUrgent'> {}
+    Pick<Session, 'signal' | 'report' | 'downloads' | 'confirmRisk' | 'now' | 'isUrgent'> {}
 
 /** The actions that `run_action` in templates/host/ssh-actions.sh accepts. */
 type ScriptAction =
@@ -84,7 +84,7 @@ export class Host {
   readonly #args: readonly string[];
   readonly #signal: AbortSignal;
 
-  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'report' | 'now'>, member: Member) {
+  constructor({ plan, dir, layout, signal }: Omit<HostContext, 'report' | 'downloads' | 'now'>, member: Member) {
     this.member = member;
     this.connection = connectionTo(plan, member, dir);
     this.#script = hostScript(layout.script);

@@ -17,7 +17,7 @@ interface Identification {
  * @param mayAsk - Whether ssh and sudo may prompt.
  */
 export async function identifyHosts(
-  context: Omit<HostContext, 'report' | 'now'>,
+  context: Omit<HostContext, 'report' | 'downloads' | 'now'>,
   mayAsk: boolean,
 ): Promise<Identification> {
   const all = context.plan.members.map((member) => new Host(context, member));

@@ -15,9 +15,6 @@ import type { ReleaseUse } from './node-requirements.ts';
 import type { HostWithFacts } from './preflight.ts';
 import { readPrograms } from './programs.ts';
 
-/** The releases that were fetched from hosts, by operation. A command inspects the hosts several times. */
-const transfers = new WeakMap<AbortSignal, Map<string, readonly TarEntry[]>>();
-
 const installedOn = (facts: HostFacts, use: ReleaseUse): InstalledRelease | undefined =>
   use === 'tools' ? facts.installedTools : facts.installedRelease;
 
@@ -187,20 +184,19 @@ export class ReleaseResolver {
   }
 
   #describe({ host, facts }: HostWithFacts, release: Omit<InstalledRelease, 'nodeVersion'>): DeployedRelease {
-    const { signal, report } = this.#context;
+    const { downloads, report } = this.#context;
     const { architecture } = facts;
-    const read = async (): Promise<readonly TarEntry[]> => {
-      const known = transfers.get(signal) ?? new Map<string, readonly TarEntry[]>();
-      transfers.set(signal, known);
-      const key = `${release.id} ${release.version} ${architecture}`;
-      if (!known.has(key)) {
-        report.progress(`copying the release from ${host.member.name}`);
-        const keep = async (chunks: AsyncIterable<Buffer>) =>
-          void known.set(key, await readArchive(await buffer(chunks)));
-        await host.download('send_release', keep, [release.id]);
-      }
-      return known.get(key) ?? [];
+    const copy = async (): Promise<readonly TarEntry[]> => {
+      report.progress(`copying the release from ${host.member.name}`);
+      let entries: readonly TarEntry[] = [];
+      const keep = async (chunks: AsyncIterable<Buffer>): Promise<void> => {
+        entries = await readArchive(await buffer(chunks));
+      };
+      await host.download('send_release', keep, [release.id]);
+      return entries;
     };
+    // A command inspects the hosts several times.
+    const read = () => downloads.once(`release ${release.id} ${release.version} ${architecture}`, copy);
     return { ...release, architecture, member: host.member.name, isOwn: false, staysIfNewer: false, read };
   }
 }

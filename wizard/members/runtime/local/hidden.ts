@@ -1,7 +1,6 @@
 // Starts local members where their clients do not find them: on a random port of the loopback address, with their
 // usual TLS and auth. Their peer ports stay the same, so they form their cluster as usual.
 
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server } from 'node:net';
@@ -15,11 +14,9 @@ import type { LaunchCommand } from '../processes.ts';
 
 const loopback = '127.0.0.1';
 
-const hiddenPorts = new AsyncLocalStorage<ReadonlyMap<string, number>>();
-
 /** Returns the command with which a member starts inside `withHiddenMembers`. Undefined anywhere else. */
 export function hiddenLaunch(name: string, command: LaunchCommand): LaunchCommand | undefined {
-  const port = hiddenPorts.getStore()?.get(name);
+  const port = currentTransport().hiddenPorts?.get(name);
   if (port === undefined) return undefined;
   const { ETCD_LISTEN_CLIENT_HTTP_URLS, ...environment } = command.environment;
   return { ...command, environment: { ...environment, ETCD_LISTEN_CLIENT_URLS: httpsUrl(loopback, port) } };
@@ -64,5 +61,5 @@ export async function withHiddenMembers<Result>(
   }
   const outer = currentTransport();
   const socketFor = async (host: string, port: number) => sockets.get(`${host} ${port}`) ?? outer.socketFor(host, port);
-  return await hiddenPorts.run(ports, () => withTransport({ debug: outer.debug, socketFor }, work));
+  return await withTransport({ debug: outer.debug, socketFor, hiddenPorts: ports }, work);
 }

@@ -43,7 +43,7 @@ function formOf(file: string): Form {
 
 /** Runs `quorate program`. */
 export async function packReleaseCommand(
-  { terminal, signal }: Context,
+  { terminal, signal, downloads }: Context,
   { file, arch, node: wanted }: Options<'program'>,
 ): Promise<CommandResult> {
   const path = resolve(file);
@@ -53,6 +53,7 @@ export async function packReleaseCommand(
     architecture: typeof arch === 'string' ? parseArchitecture(arch) : undefined,
     node: wanted,
     signal,
+    downloads,
     progress: terminal.progress,
     warn: (text) => terminal.warnOnce(text),
   });

@@ -1,4 +1,5 @@
 import { formatHexId } from '#cluster';
+import { withConsent } from '../../../../dir/session.ts';
 import { hostUpkeepSettings } from '../../../../members/runtime/host-upkeep.ts';
 import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
@@ -199,7 +200,7 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
     summary: { headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster` },
     async afterwards() {
       // The confirmation covers the revocation, which has no effect until the other hosts have it.
-      await deployMembershipChange(openWorkspace({ ...context, confirm: async () => true }, removal.plan), options);
+      await deployMembershipChange(openWorkspace(withConsent(context), removal.plan), options);
     },
   };
 }

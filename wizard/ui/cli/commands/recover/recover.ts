@@ -1,7 +1,7 @@
 import { ClusterError } from '#cluster';
 import { findLostInvitations } from '../../../../access/records/administration.ts';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
-import { waitOptions } from '../../../../dir/session.ts';
+import { waitOptions, withConsent } from '../../../../dir/session.ts';
 import { verifyWrites } from '../../../../members/client/verify-writes.ts';
 import { describeLowDisk, lowDiskBytes } from '../../../../members/runtime/host-disks.ts';
 import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
@@ -136,7 +136,7 @@ export async function recoverWithReview(
     });
   if (!dryRun && (await runtimeFor(plan).driver.manager(dir)) !== 'user') {
     // Confirming a repair also covers the following steps, so don't ask again.
-    const agreed = repairs.length === 0 ? workspace : { ...workspace, confirm: async () => true };
+    const agreed = repairs.length === 0 ? workspace : withConsent(workspace);
     if (repairs.length > 0) await resumePortal(workspace);
     await reconcileUsersAndReport(agreed);
     await (repairs.length > 0 ? uploadCertificates(agreed) : printPendingHostChanges(workspace));
