@@ -18,10 +18,9 @@ import { findMemberDifferences, unplannedMembersHint } from '../member-state/unp
 import { findAccountChange } from './account.ts';
 import type { Change } from './change.ts';
 import { refusedChange } from './change.ts';
+import { refuseIdentityChanges } from './identity.ts';
 import { findUnpreparedMoves } from './moves.ts';
 import { withWrittenIdentity } from './written-identity.ts';
-
-const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 
 /**
  * Returns the settings that the cluster was started with and that the plan may no longer change. For stopped local
@@ -34,7 +33,7 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { name, engine, run } = applied.cluster;
   const { driver, layout } = runtimeFor(applied);
   const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
-  if (changedFields(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
+  if (refuseIdentityChanges(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
   // Members that Quorate has not started may pass to another tool, or from one.
   if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};
@@ -42,27 +41,8 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   return (await driver.inPlace?.hasData(dir)) ? { name } : {};
 }
 
-const changedFields = ({ cluster }: Plan, identity: ClusterIdentity) =>
-  identityFields.filter((field) => identity[field] !== undefined && identity[field] !== (cluster[field] ?? ''));
-
-export async function findIdentityChanges(workspace: Workspace): Promise<readonly Change[]> {
-  const identity = await readIdentity(workspace);
-  const stop = identity.run === 'local' ? command('down') : command('deploy --remove');
-  return changedFields(workspace.plan, identity).map((field) => {
-    const before = identity[field];
-    const undo = before === '' ? 'delete it from the plan' : `set it back to ${before}`;
-    const way =
-      field === 'name'
-        ? 'for another name, set up a new cluster and restore a snapshot there'
-        : `to change it after that: ${command('snapshot save FILE')}, ${stop}, then edit the plan and restore the snapshot`;
-    const was = before === '' ? `without an ${field}` : `with ${field}: ${before}`;
-    return refusedChange(
-      `cluster.${field}`,
-      `can't be changed, because the cluster was started ${was}`,
-      `${undo}; ${way}`,
-    );
-  });
-}
+export const findIdentityChanges = async (workspace: Workspace): Promise<readonly Change[]> =>
+  refuseIdentityChanges(workspace.plan, await readIdentity(workspace));
 
 /** Refuses to rename a member, because its name is stored in its data and its certificates. */
 async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | undefined): Promise<readonly Change[]> {

@@ -1,4 +1,4 @@
-// The edits that `apply` refuses for any existing cluster, as far as two plans show them.
+// The edits that `apply` refuses for a running cluster, as far as two plans show them.
 
 import { otherAccountHint } from '../../../members/runtime/hints.ts';
 import { entryPath } from '../../../plan/differences.ts';
@@ -6,6 +6,7 @@ import { type Member, type Plan, peerUrl } from '../../../plan/plan.ts';
 import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { manualChange, refusedChange } from '../../edits/change.ts';
+import { refuseIdentityChanges } from '../../edits/identity.ts';
 import type { ListedChange } from './fields.ts';
 
 const refuseField = (field: string, effect: string, hint: string): ListedChange => ({
@@ -24,16 +25,10 @@ function checkRevision({ revision: before = 0 }: Plan, { revision = 0 }: Plan): 
 export const runsOnHosts = ({ cluster: { run } }: Plan): boolean => run === 'systemd' || run === 'static-pod';
 
 function checkIdentity(base: Plan, plan: Plan): ListedChange[] {
+  const { name, engine, run, instance = '' } = base.cluster;
   // An instance has no effect in other run modes.
-  const fields = ['name', 'engine', 'run', ...(runsOnHosts(base) ? (['instance'] as const) : [])] as const;
-  return fields
-    .filter((field) => base.cluster[field] !== plan.cluster[field])
-    .map((field) => {
-      const before = base.cluster[field];
-      const undo = before === undefined ? 'delete it from the plan' : `set it back to ${before}`;
-      const hint = `${undo}; to change it, set up a new cluster and restore a snapshot there`;
-      return refuseField(`cluster.${field}`, "can't be changed for an existing cluster", hint);
-    });
+  const identity = { name, engine, run, instance: runsOnHosts(base) ? instance : undefined };
+  return refuseIdentityChanges(plan, identity).map((change) => ({ ...change, fields: [change.subject] }));
 }
 
 function checkAccount(base: Plan, plan: Plan): ListedChange[] {

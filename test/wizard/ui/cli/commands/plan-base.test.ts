@@ -55,6 +55,7 @@ const rows: readonly (readonly [from: string | RegExp, to: string, code: number,
     1,
     /^change cluster.systemd.Service.User: can't/,
   ],
+  ['engine: etcd', 'engine: included', 1, /^change cluster.engine: can't be changed.* started with engine: etcd$/],
   ['name: m3', 'name: m9', 1, /^change members\[m3\]: can't be renamed to m9$/],
   ['10.0.0.3 }', '10.0.0.3 }, { name: m4, host: 10.0.0.4 }', 2, /^add member m4: joins .*10.0.0.4.*$/],
   [
