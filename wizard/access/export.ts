@@ -4,7 +4,7 @@ import { keyFromLatin1, keyToLatin1 } from '#cluster';
 import type { Permission } from '../members/client/permissions.ts';
 import { accessChecks } from '../plan/access-checks.ts';
 import { checkDuplicateNames } from '../plan/member-checks.ts';
-import { parsePlanSource } from '../plan/parse.ts';
+import { openPlanSource } from '../plan/parse.ts';
 import { extractPlanParts, parseValidItems } from '../plan/parts.ts';
 import { type PlanPermission, prefixEnd } from '../plan/permissions.ts';
 import { rootUserAndRole } from '../plan/plan.ts';
@@ -94,7 +94,7 @@ export function parseAccessDeclaration(
 ): { declared: DeclaredAccess; warnings: readonly PlanFinding[] } {
   const source = readPlanSource(text, file);
   if (isPlan(source.value)) {
-    const { plan, warnings } = parsePlanSource(source);
+    const { plan, warnings } = openPlanSource(source);
     return { declared: plan.access, warnings };
   }
   const path = ['access', 'users'];

@@ -24,9 +24,10 @@ export function replaceRecord({ dir, now }: Pick<Session, 'dir' | 'now'>, text: 
     });
     if (parsed === undefined) return false;
     const isRaised = revisionOf(text) > (await latestRevision(dir, record));
+    // The old text may have a mistake that is tolerated only while it is the record.
+    const before = isRaised && record.text && (await parseDirPlan(dir, record.text)).plan;
     await writeRecord(dir, text);
     if (!isRaised) return true;
-    const before = record.text && (await parseDirPlan(dir, record.text)).plan;
     await logRevision(dir, revisionOf(text), before ? describeEdits(before, parsed.plan) : [], now());
     return true;
   });

@@ -137,12 +137,16 @@ export function isReleaseBefore([major, minor, patch = current]: EtcdVersion, ot
   return (major - other[0] || minor - other[1] || patch - (other[2] ?? 0)) < 0;
 }
 
-/** `registry.k8s.io/etcd:3.5.33-0` has `[3, 5, 33]`. Undefined if the name does not tell. */
-export function releaseOfImage(image: string): EtcdVersion | undefined {
-  const [, major, minor, patch] = /etcd[\w.-]{0,40}:v?(\d{1,3})\.(\d{1,3})(?:\.(\d{1,3}))?/.exec(image) ?? [];
+/** Reads the first version in a text: `v3.6.18` is `[3, 6, 18]`. */
+export function parseRelease(text: string): EtcdVersion | undefined {
+  const [, major, minor, patch] = /(\d{1,3})\.(\d{1,3})(?:\.(\d{1,3}))?/.exec(text) ?? [];
   if (major === undefined) return undefined;
   return patch === undefined ? [Number(major), Number(minor)] : [Number(major), Number(minor), Number(patch)];
 }
+
+/** `registry.k8s.io/etcd:3.5.33-0` has `[3, 5, 33]`. Undefined if the name does not tell. */
+export const releaseOfImage = (image: string): EtcdVersion | undefined =>
+  parseRelease(/etcd[\w.-]{0,40}:v?(\d{1,3}\.[\d.]+)/.exec(image)?.[1] ?? '');
 
 /** The sections of the configuration file, with the prefix of their flags. */
 export const tlsSections: ReadonlyMap<string, string> = new Map([

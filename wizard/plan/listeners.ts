@@ -2,7 +2,7 @@
 
 import { hostOfUrl, httpsUrl, isIpAddress, isLoopback, isUnspecified } from './address.ts';
 import type { Member, Settings } from './plan.ts';
-import { listenAddress, metricsPort, peerHostOf } from './plan.ts';
+import { listenAddress, metricsPort, peerHostOf, peerListenAddress } from './plan.ts';
 
 /** In `settings`, these add to the member's own listeners. */
 export const listenerFlags = ['listen-client-urls', 'listen-metrics-urls'] as const;
@@ -55,13 +55,24 @@ export function ownListeners(member: Member, hasOwnHost: boolean): Record<Listen
  * Adds the URLs of a setting to the member's own. If two occupy the same address and port, only one is kept, because
  * the member could not start with both.
  */
-export function mergeListeners(own: readonly string[], added: Settings[string] | undefined): string {
+function mergeListeners(own: readonly string[], added: Settings[string] | undefined): string {
   let merged = own;
   for (const url of splitUrls(added)) {
     merged = merged.filter((each) => !occupies(url, each));
     if (!merged.some((each) => occupies(each, url))) merged = [...merged, url];
   }
   return merged.join(',');
+}
+
+/** The values of a member's flags for listening. Without a host of its own, that for metrics is empty. */
+export function listenFlagsOf(member: Member, settings: Settings, hasOwnHost: boolean) {
+  const own = ownListeners(member, hasOwnHost);
+  const merge = (flag: ListenerFlag): string => mergeListeners(own[flag], settings[flag]);
+  return {
+    'listen-client-urls': merge('listen-client-urls'),
+    'listen-peer-urls': httpsUrl(peerListenAddress(member), member.peerPort),
+    'listen-metrics-urls': merge('listen-metrics-urls'),
+  };
 }
 
 /**

@@ -1,10 +1,11 @@
 import { memoizeRecent } from '../util/cached.ts';
-import { errorFinding, type PlanFinding } from '../util/errors/finding.ts';
+import { errorFinding, formatPlanFinding, type PlanFinding } from '../util/errors/finding.ts';
 import { valueAt } from '../util/input.ts';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.ts';
 import { checkCipherSuites } from './cipher-suites.ts';
 import { isMapping } from './differences.ts';
 import { checkDuplicateNames, memberChecks } from './member-checks.ts';
+import { findMemberMistakes, type MemberMistake } from './member-mistakes.ts';
 import { checkMlDsa } from './ml-dsa-checks.ts';
 import { extractPlanParts, type PlanCheck } from './parts.ts';
 import type { KeyType, Plan } from './plan.ts';
@@ -47,19 +48,6 @@ function versionFinding(value: unknown): PlanFinding | undefined {
   return errorFinding(['version'], what, 'update quorate');
 }
 
-/** @throws {@link WizardError} `plan-refused` listing all problems */
-export function parsePlanSource(source: PlanSource): ParsedPlan {
-  const unreadable = versionFinding(source.value);
-  if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
-  const parts = extractPlanParts(source.value);
-  const { value: plan, warnings } = validateSource(
-    source,
-    planSchema,
-    checks.flatMap((check) => check(parts)),
-  );
-  return { plan, warnings };
-}
-
 /** Fills in an omitted `pki.keyType`. Leaves invalid values for the schema to report. */
 function withKeyType(source: PlanSource, keyType: KeyType): PlanSource {
   const { value } = source;
@@ -68,20 +56,76 @@ function withKeyType(source: PlanSource, keyType: KeyType): PlanSource {
   return { ...source, value: { ...value, pki: { ...pki, keyType } } };
 }
 
-const parseText = memoizeRecent(
-  (text: string, file: string, keyType: KeyType): ParsedPlan =>
-    parsePlanSource(withKeyType(readPlanSource(text, file), keyType)),
-);
+/** A plan that commands can work with, although `doctor` may find errors in its members' files. */
+export interface OpenedPlan extends ParsedPlan {
+  readonly file: string;
+  /** These errors. `warnings` has them too. */
+  readonly mistakes: readonly MemberMistake[];
+}
+
+/** Lists a mistake that several members have in common only once. */
+function mergeMistakes(mistakes: readonly MemberMistake[]): PlanFinding[] {
+  const findings = mistakes.map(({ member, ...finding }) => [formatPlanFinding(finding), finding] as const);
+  return [...new Map(findings).values()];
+}
 
 /**
- * Parses the text of a plan file.
- * @param file - The file's name, for messages.
+ * Reads a plan that may be in use. Only a plan that is to be applied also needs `refuseNewMistakes`.
  * @param keyType - The key type to use if the plan names none. For a DIR, pass the result of `readDirKeyType`.
  * @throws {@link WizardError} `plan-refused` listing all problems
  */
-export const parsePlanText = (text: string, file: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>
-  parseText(text, file, keyType);
+export function openPlanSource(given: PlanSource, keyType: KeyType = defaultPki.keyType): OpenedPlan {
+  const source = withKeyType(given, keyType);
+  const unreadable = versionFinding(source.value);
+  if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
+  const parts = extractPlanParts(source.value);
+  const { value: plan, warnings } = validateSource(
+    source,
+    planSchema,
+    checks.flatMap((check) => check(parts)),
+  );
+  const mistakes = findMemberMistakes(plan).map((mistake) => ({ ...mistake, ...source.located(mistake) }));
+  const asWarnings = mergeMistakes(mistakes).map((mistake) => ({ ...mistake, severity: 'warning' as const }));
+  return { plan, warnings: [...warnings, ...asWarnings], file: source.file, mistakes };
+}
+
+const openText = memoizeRecent(
+  (text: string, file: string, keyType: KeyType): OpenedPlan => openPlanSource(readPlanSource(text, file), keyType),
+);
+
+/**
+ * Like `openPlanSource`, for the text of a plan file.
+ * @param file - The file's name, for messages.
+ */
+export const openPlanText = (text: string, file: string, keyType: KeyType = defaultPki.keyType): OpenedPlan =>
+  openText(text, file, keyType);
+
+/**
+ * Refuses a plan for whose members `doctor` would report an error. A mistake that the same member has in the applied plan
+ * remains a warning, so that a rule which a later release adds never keeps a cluster from revoking access or restoring.
+ * @throws {@link WizardError} `plan-refused` listing the new mistakes
+ */
+export function refuseNewMistakes({ plan, warnings, file, mistakes }: OpenedPlan, applied?: Plan): ParsedPlan {
+  const known = applied === undefined || mistakes.length === 0 ? [] : findMemberMistakes(applied);
+  const added = mistakes.filter(
+    ({ member, path, what }) =>
+      !known.some((old) => old.member === member && old.what === what && old.path.at(-1) === path.at(-1)),
+  );
+  if (added.length > 0) throw invalidPlanError(file, mergeMistakes(added));
+  return { plan, warnings };
+}
+
+/**
+ * Parses the text of a new cluster's plan.
+ * @throws {@link WizardError} `plan-refused` listing all problems
+ */
+export const parsePlanText = (text: string, file: string, keyType?: KeyType): ParsedPlan =>
+  refuseNewMistakes(openPlanText(text, file, keyType));
 
 /** Like `parsePlanText`, for an already parsed value such as the wizard's answers. */
-export const parsePlan = (value: unknown, name: string, keyType: KeyType = defaultPki.keyType): ParsedPlan =>
-  parsePlanSource(withKeyType(sourceFromValue(value, name), keyType));
+export const parsePlan = (value: unknown, name: string, keyType?: KeyType): ParsedPlan =>
+  refuseNewMistakes(openPlanSource(sourceFromValue(value, name), keyType));
+
+/** Like `parsePlan`, for an edit of an existing cluster's plan. */
+export const parseEditedPlan = (edited: unknown, applied: Plan): ParsedPlan =>
+  refuseNewMistakes(openPlanSource(sourceFromValue(edited, 'the plan')), applied);

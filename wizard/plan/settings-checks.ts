@@ -14,7 +14,8 @@ import { quoteValue } from '../util/format.ts';
 import { didYouMean } from '../util/nearest.ts';
 import { noWalFolderHint } from './absent-fields.ts';
 import { isLoopback } from './address.ts';
-import { covers, listenerFlags, mergeListeners, ownListeners, parseListener, splitUrls } from './listeners.ts';
+import { covers, listenerFlags, listenFlagsOf, ownListeners, parseListener, splitUrls } from './listeners.ts';
+import { findInvalidValues } from './member-mistakes.ts';
 import type { PlanCheck, PlanParts } from './parts.ts';
 import { type EngineName, type Settings, serviceName } from './plan.ts';
 
@@ -142,7 +143,11 @@ export function findRefusedSettings(settings: Settings, cluster: Placement): rea
       const { [name]: _, ...others } = settings;
       return errorsOf(others).every((error) => error.what !== what);
     });
-  return errorsOf(settings).flatMap(({ path, what }) =>
+  const errors = [
+    ...findInvalidValues(settings).map(({ flags, what }) => ({ path: flags, what })),
+    ...errorsOf(settings),
+  ];
+  return errors.flatMap(({ path, what }) =>
     (path.length > 0 ? path : causesOf(what)).map((name) => [String(name), what] as const),
   );
 }
@@ -191,7 +196,7 @@ function probeListeners({ run, settings, members }: PlanParts): PlanFinding[] {
   return members.flatMap(({ path, value: member }) => {
     const [probed = ''] = ownListeners(member, true)[flag];
     const own = member.settings?.[flag];
-    const urls = splitUrls(mergeListeners([probed], own ?? settings?.[flag]));
+    const urls = splitUrls(listenFlagsOf(member, { ...settings, ...member.settings }, true)[flag]);
     if (urls.some((url) => covers(url, probed))) return [];
     const owner = own === undefined ? ['cluster'] : path;
     const what = `takes the port of ${probed}, where the kubelet probes ${member.name}`;

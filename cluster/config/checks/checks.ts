@@ -1,14 +1,20 @@
 import { isIP } from 'node:net';
 import { type Address, isUnspecified } from '../../address.ts';
 import { initialCluster } from '../flags/flags.ts';
-import { addFinding, parseAutoCompaction, parseLogRotation, parseOrAddFinding } from '../flags/texts.ts';
+import {
+  addFinding,
+  type FlagFinding,
+  parseAutoCompaction,
+  parseLogRotation,
+  parseOrAddFinding,
+} from '../flags/texts.ts';
 import type { ParsedFlags } from '../sources/values.ts';
 import { checkTls } from './tls.ts';
 
 /** Validates combinations of flags. Adds findings (errors) and warnings. */
 export function checkFlags(read: ParsedFlags): void {
   checkName(read);
-  checkTimes(read);
+  read.findings.push(...checkRaftTimes(read.values['heartbeat-interval'], read.values['election-timeout']));
   checkListening(read);
   checkUnwise(read);
   checkUpkeep(read);
@@ -30,9 +36,9 @@ function checkName({ values, findings }: ParsedFlags): void {
 
 const maxElectionMs = 50_000;
 
-function checkTimes({ values, findings }: ParsedFlags): void {
-  const heartbeat = values['heartbeat-interval'];
-  const election = values['election-timeout'];
+/** Both times are in milliseconds. */
+export function checkRaftTimes(heartbeat: number, election: number): readonly FlagFinding[] {
+  const findings: FlagFinding[] = [];
   const flag = '--election-timeout';
   if (heartbeat === 0) {
     addFinding(findings, '--heartbeat-interval', '--heartbeat-interval must be >0 (set to 0ms)');
@@ -45,6 +51,7 @@ function checkTimes({ values, findings }: ParsedFlags): void {
     const message = `${flag}[${election}ms] should be at least as 5 times as --heartbeat-interval[${heartbeat}ms]`;
     addFinding(findings, flag, message, `set ${flag}=${10 * heartbeat}`);
   }
+  return findings;
 }
 
 const listenFlags = [

@@ -3,7 +3,7 @@
 import { flags, isFlagName } from '../flags/flags.ts';
 import type { Flag } from '../flags/kinds.ts';
 import { findReplacementFlag } from '../flags/renamed.ts';
-import { type FlagFinding, parseBoolean, parseDuration, parseInteger, parseOrAddFinding } from '../flags/texts.ts';
+import type { FlagFinding } from '../flags/texts.ts';
 import { readFlags } from '../sources/values.ts';
 import { checkFlags } from './checks.ts';
 
@@ -26,25 +26,12 @@ export function describeSetting(given: string): SettingInfo | undefined {
   return { name, ignoredBecause: flag.withoutEffect ? flag.description : undefined, ...(gate && { gate }) };
 }
 
-/** The included store accepts any text for flags that it ignores, but etcd parses them. */
-const parsersByPlaceholder: Readonly<Record<string, (text: string) => unknown>> = {
-  '': parseBoolean,
-  N: (text) => parseInteger(text, 0, Number.MAX_SAFE_INTEGER),
-  DURATION: parseDuration,
-};
-
 /** @param settings - values by flag names that `describeSetting` knows */
 export function checkSettings(settings: Readonly<Record<string, string>>): readonly FlagFinding[] {
-  const entries = Object.entries(settings);
   const read = readFlags(
-    entries.map(([name, value]) => `--${name}=${value}`),
+    Object.entries(settings).map(([name, value]) => `--${name}=${value}`),
     {},
   );
   checkFlags(read);
-  for (const [name, value] of entries) {
-    const flag: Flag<unknown> | undefined = isFlagName(name) ? flags[name] : undefined;
-    if (flag?.withoutEffect && typeof flag.fallback === 'string')
-      parseOrAddFinding(read.findings, `--${name}`, () => parsersByPlaceholder[flag.placeholder]?.(value), undefined);
-  }
   return read.findings;
 }

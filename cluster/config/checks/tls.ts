@@ -1,6 +1,7 @@
+import type { SecureVersion } from 'node:tls';
 import type { Address } from '../../address.ts';
 import { type FlagName, initialCluster } from '../flags/flags.ts';
-import { addFinding } from '../flags/texts.ts';
+import { addFinding, type FlagFinding } from '../flags/texts.ts';
 import type { ParsedFlags } from '../sources/values.ts';
 
 /** The prefix of the certificate flags: `peer-` for members, and none for clients. */
@@ -28,7 +29,8 @@ export function checkTls(read: ParsedFlags): void {
   for (const flag of ['peer-crl-file', 'peer-cert-allowed-cn', 'peer-cert-allowed-hostname'] as const) {
     checkAsked(read, flag, 'peer-trusted-ca-file', ['listen-peer-urls']);
   }
-  checkProtocol(read);
+  const hasSuites = values['cipher-suites'].length > 0;
+  read.findings.push(...checkTlsVersions(values['tls-min-version'], values['tls-max-version'], hasSuites));
 }
 
 function checkPair({ values, findings }: ParsedFlags, side: Side | 'peer-client-'): void {
@@ -114,15 +116,20 @@ function checkAsked(
   }
 }
 
-function checkProtocol({ values, findings }: ParsedFlags): void {
-  const { 'tls-min-version': min = 'TLSv1.2', 'tls-max-version': max, 'cipher-suites': suites } = values;
-  if (min !== 'TLSv1.3') return;
+export function checkTlsVersions(
+  min: SecureVersion | undefined,
+  max: SecureVersion | undefined,
+  hasSuites: boolean,
+): readonly FlagFinding[] {
+  if (min !== 'TLSv1.3') return [];
+  const findings: FlagFinding[] = [];
   if (max === 'TLSv1.2') {
     addFinding(findings, '--tls-min-version', 'min version (TLS1.3) is greater than max version (TLS1.2)');
   }
-  if (suites.length > 0) {
+  if (hasSuites) {
     const message = 'cipher suites cannot be configured when only TLS1.3 is enabled';
     const hint = 'remove --cipher-suites; all three suites of TLS 1.3 are secure';
     addFinding(findings, '--cipher-suites', message, hint);
   }
+  return findings;
 }

@@ -124,6 +124,14 @@ export function parseOrAddFinding<Value>(
   }
 }
 
+const accepts =
+  (parse: (text: string) => unknown) =>
+  (text: string): boolean =>
+    parseOrAddFinding([], '', () => parse(text), undefined) !== undefined;
+
+export const isBoolean = accepts(parseBoolean);
+export const isDuration = accepts(parseDuration);
+
 /** When a log file is rotated; 0 means no limit. */
 export interface LogRotation {
   readonly maxMegabytes: number;

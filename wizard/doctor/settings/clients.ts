@@ -1,9 +1,9 @@
 // Checks the programs that connect to etcd: its gRPC proxy, the Kubernetes API server, and kubeadm.
 
 import { isLoopback } from '../../plan/address.ts';
+import { parseUrl } from '../../plan/flag-values.ts';
 import { quoteValue } from '../../util/format.ts';
 import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.ts';
-import { parseUrl } from './member.ts';
 import { certificateFindings, type FileCheckOptions, readablePath, readCertificateIfPresent } from './named-files.ts';
 import type { SourceFiles } from './sources/files.ts';
 import type { ProcessLaunch } from './sources/launch.ts';

@@ -2,11 +2,12 @@
 
 import { inspectCertificate, pathExists } from '#pki';
 import { isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import { type FlagUrl, parseUrl } from '../../plan/flag-values.ts';
 import type { DoctorCode, DoctorFinding } from '../finding.ts';
 import { doctorErrorFinding, doctorSkippedFinding, toDoctorFindings } from '../finding.ts';
 import { optionOf } from './clients.ts';
-import type { ConfiguredMember, MemberUrl } from './member.ts';
-import { isSecure, listenUrls, parseUrl, requiresClientCertificate, urlsOf } from './member.ts';
+import type { ConfiguredMember } from './member.ts';
+import { isSecure, listenUrls, requiresClientCertificate, urlsOf } from './member.ts';
 import { irregularFiles, readablePath, readCertificateIfPresent, readListIfPresent } from './named-files.ts';
 import type { ProcessLaunch } from './sources/launch.ts';
 import { isResolved } from './values.ts';
@@ -73,14 +74,14 @@ async function identityFindings(launch: ProcessLaunch, member: ConfiguredMember,
 }
 
 /** A host name may resolve to any address. */
-const mayReach = (endpoint: MemberUrl, { host, port }: MemberUrl): boolean =>
+const mayReach = (endpoint: FlagUrl, { host, port }: FlagUrl): boolean =>
   port === endpoint.port &&
   (isUnspecified(host) ||
     host === endpoint.host ||
     ([host, endpoint.host].includes('localhost') && isLoopback(host) && isLoopback(endpoint.host)) ||
     !(isIpAddress(endpoint.host) || isLoopback(endpoint.host)));
 
-async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, member: ConfiguredMember, now: Date) {
+async function connectionFindings(launch: ProcessLaunch, endpoint: FlagUrl, member: ConfiguredMember, now: Date) {
   const listeners = listenUrls(member, '');
   // Without a scheme, etcdctl uses TLS if it has any TLS option.
   const hasTlsOption = ['cacert', 'cert'].some((name) => settingOf(launch, name) !== undefined);
@@ -111,7 +112,7 @@ async function connectionFindings(launch: ProcessLaunch, endpoint: MemberUrl, me
 const hasKnownListeners = (member: ConfiguredMember): boolean =>
   !member.launch.image && member.gaps.length === 0 && listenUrls(member, '').every(({ text }) => isResolved(text));
 
-function membersAt(endpoint: MemberUrl, members: readonly ConfiguredMember[]): readonly ConfiguredMember[] {
+function membersAt(endpoint: FlagUrl, members: readonly ConfiguredMember[]): readonly ConfiguredMember[] {
   return members.filter((member) => {
     const hosts = urlsOf(member, 'advertise-client-urls', 'listen-client-urls').map(({ host }) => host);
     const isAnywhere = hosts.some(isUnspecified) && hosts.every((host) => isUnspecified(host) || isLoopback(host));

@@ -1,66 +1,12 @@
-// Which flags and values etcd accepts.
+// Reads the value of a flag, and suggests what to use instead of a flag that etcd lacks.
 
-import { cipherSuiteNames, describeSetting, flagToEnvName } from '#cluster/settings';
+import { describeSetting, flagToEnvName } from '#cluster/settings';
 import type { EtcdVersion } from '../../plan/etcd-flags.ts';
 import { type EtcdFlag, etcdFlags, type FlagType, isFlagInRelease } from '../../plan/etcd-flags.ts';
+import { describeExpectedValue } from '../../plan/flag-values.ts';
 import { didYouMean } from '../../util/nearest.ts';
 import { type DoctorFinding, doctorErrorFinding } from '../finding.ts';
-import { type MemberUrl, parseUrl } from './member.ts';
 import { isResolved } from './values.ts';
-
-const choices: Readonly<Record<string, readonly string[]>> = {
-  'initial-cluster-state': ['new', 'existing'],
-  'auto-compaction-mode': ['periodic', 'revision', ''],
-  'tls-min-version': ['TLS1.2', 'TLS1.3', ''],
-  'tls-max-version': ['TLS1.2', 'TLS1.3', ''],
-  'log-level': ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal', ''],
-  'discovery-fallback': ['exit', 'proxy'],
-  proxy: ['off', 'on', 'readonly'],
-};
-
-const duration = /^[-+]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h))+)$/;
-
-/** Go also has insecure suites, which the included store lacks. */
-const isCipherSuite = (name: string): boolean =>
-  cipherSuiteNames.includes(name) || /^TLS_\w+_WITH_(RC4_128|3DES_EDE_CBC)_SHA$/.test(name);
-
-export const isValidUrl = ({ text, scheme, port, path }: MemberUrl): boolean =>
-  !isResolved(text) ||
-  /^unixs?:/.test(text) ||
-  (/^https?$/.test(scheme) && /^\d+$/.test(port) && path === '' && !/[\s"'${}]/.test(text));
-
-/** What the value should be; undefined if it is valid. */
-function expectedOf(name: string, type: FlagType, text: string): string | undefined {
-  const unless = (isValid: boolean, expected: string): string | undefined => (isValid ? undefined : expected);
-  const words = choices[name];
-  if (words !== undefined)
-    return unless(
-      words.includes(name === 'log-level' ? text.toLowerCase() : text),
-      `one of ${words.filter(Boolean).join(', ')}`,
-    );
-  if (name === 'auto-compaction-retention')
-    return unless(/^\d*$/.test(text) || duration.test(text), 'a number, or a duration such as 1h');
-  if (name === 'cipher-suites')
-    return unless(
-      text === '' || text.split(',').every(isCipherSuite),
-      "the names of Go's cipher suites, separated by commas",
-    );
-  switch (type) {
-    case 'boolean':
-      return unless(/^(1|0|t|f|T|F|true|false|TRUE|FALSE|True|False)$/.test(text), 'true or false');
-    case 'number':
-      return unless(/^[-+]?(\d[\d_]*|0x[\da-f]+)$/i.test(text), 'a whole number without a unit');
-    case 'duration':
-      return unless(duration.test(text), 'a duration such as 5s');
-    case 'urls':
-      return unless(
-        text === '' || text.split(',').every((url) => isValidUrl(parseUrl(name, url.trim()))),
-        'URLs such as https://10.0.0.1:2379, separated by commas',
-      );
-    default:
-      return undefined;
-  }
-}
 
 /** @returns the value as `Settings` has it, and what it should be if etcd rejects it */
 export function parseFlagValue(
@@ -69,7 +15,10 @@ export function parseFlagValue(
   text: string,
 ): { value: string; expected: string | undefined } {
   if (!isResolved(text)) return { value: text, expected: undefined };
-  return { value: type === 'boolean' ? String(/^[1tT]/.test(text)) : text, expected: expectedOf(name, type, text) };
+  return {
+    value: type === 'boolean' ? String(/^[1tT]/.test(text)) : text,
+    expected: describeExpectedValue(name, type, text),
+  };
 }
 
 /** Writes a setting as a flag, a variable or a key of the configuration file. */

@@ -1,4 +1,5 @@
 import type { EtcdVersion } from '../../plan/etcd-flags.ts';
+import { type FlagUrl, parseUrl } from '../../plan/flag-values.ts';
 import type { DoctorFinding } from '../finding.ts';
 import type { ProcessLaunch } from './sources/launch.ts';
 
@@ -29,23 +30,6 @@ export const tlsFlagPrefixes = ['', 'peer-'] as const;
 
 export type TlsFlagPrefix = (typeof tlsFlagPrefixes)[number];
 
-export interface MemberUrl {
-  readonly flag: string;
-  readonly text: string;
-  /** Empty if it has none. */
-  readonly scheme: string;
-  readonly host: string;
-  readonly port: string;
-  readonly path: string;
-}
-
-/** Splits a URL that may contain unknown values, which `URL` would reject. */
-export function parseUrl(flag: string, text: string): MemberUrl {
-  const [, scheme = '', address = '', path = ''] = /^(?:([^:/]*):\/\/)?([^/]*)(.*)$/s.exec(text) ?? [];
-  const [, host = address, port = ''] = /^\[?(.*?)\]?:([^:\]]*)$/s.exec(address) ?? [];
-  return { flag, text, scheme: scheme.toLowerCase(), host, port, path };
-}
-
 const defaultUrls: Readonly<Record<string, string>> = {
   'listen-client-urls': 'http://localhost:2379',
   'advertise-client-urls': 'http://localhost:2379',
@@ -54,18 +38,18 @@ const defaultUrls: Readonly<Record<string, string>> = {
 };
 
 /** The URLs of these flags. Defaults only count if all settings were read. */
-export const urlsOf = ({ settings, gaps }: ConfiguredMember, ...flags: readonly string[]): MemberUrl[] =>
+export const urlsOf = ({ settings, gaps }: ConfiguredMember, ...flags: readonly string[]): FlagUrl[] =>
   flags.flatMap((flag) => {
     const value = settings.get(flag) ?? (gaps.length === 0 ? defaultUrls[flag] : undefined);
     return value?.split(',').map((url) => parseUrl(flag, url.trim())) ?? [];
   });
 
-export const listenUrls = (member: ConfiguredMember, prefix: TlsFlagPrefix): MemberUrl[] =>
+export const listenUrls = (member: ConfiguredMember, prefix: TlsFlagPrefix): FlagUrl[] =>
   prefix === '' ? urlsOf(member, 'listen-client-urls', 'listen-client-http-urls') : urlsOf(member, 'listen-peer-urls');
 
-export const isSecure = ({ scheme }: MemberUrl): boolean => scheme === 'https' || scheme === 'unixs';
+export const isSecure = ({ scheme }: FlagUrl): boolean => scheme === 'https' || scheme === 'unixs';
 
-export const initialCluster = ({ settings }: ConfiguredMember): { name: string; url: MemberUrl }[] =>
+export const initialCluster = ({ settings }: ConfiguredMember): { name: string; url: FlagUrl }[] =>
   (settings.get('initial-cluster')?.split(',') ?? [])
     .filter((entry) => entry !== '')
     .map((entry) => {

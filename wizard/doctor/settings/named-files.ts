@@ -16,6 +16,7 @@ import {
 } from '#pki';
 import { withRepairHints } from '../../certificates/verify/repair.ts';
 import { isUnspecified } from '../../plan/address.ts';
+import { suiteKindOf, worksWithKey } from '../../plan/cipher-suites.ts';
 import { isReleaseBefore } from '../../plan/etcd-flags.ts';
 import { isReadDenied } from '../../util/file-access.ts';
 import { quoteValue } from '../../util/format.ts';
@@ -256,13 +257,13 @@ async function keyTypeFindings(path: string, { where, launch }: ConfiguredMember
 
 /** Finds TLS 1.2 suites that don't match the type of the key, which is part of their names. */
 async function suiteFindings(path: string, { settings, where, launch }: ConfiguredMember): Promise<DoctorFinding[]> {
-  const suites = settings.get('cipher-suites')?.split(',') ?? [];
-  const kinds = new Set(suites.flatMap((suite) => /_(ECDSA|RSA)_WITH_/.exec(suite)?.[1] ?? []));
-  const certificate = kinds.size === 0 ? undefined : await readCertificateIfPresent(readablePath(path, launch));
-  const key = certificate && publicKeyOf(certificate);
-  const kind = key?.asymmetricKeyType === 'rsa' ? 'RSA' : 'ECDSA';
-  if (key === undefined || kinds.has(kind)) return [];
-  const what = `all --cipher-suites are for ${[...kinds].join()} keys, but ${path} has an ${kind} key`;
+  // The suites of TLS 1.3 work with any key.
+  const suites = (settings.get('cipher-suites')?.split(',') ?? []).filter((suite) => suite.includes('_WITH_'));
+  const certificate = suites.length === 0 ? undefined : await readCertificateIfPresent(readablePath(path, launch));
+  const type = certificate && publicKeyOf(certificate)?.asymmetricKeyType;
+  if (type === undefined || suites.some((suite) => worksWithKey(suite, type))) return [];
+  const kind = suiteKindOf(type);
+  const what = `none of the --cipher-suites works with the ${kind} key of ${path}`;
   return [
     doctorErrorFinding('suites-key', where, what, `use suites with ${kind} in their names, or remove --cipher-suites`),
   ];

@@ -2,6 +2,7 @@
 
 import { isLoopback, isUnspecified } from '../../plan/address.ts';
 import { etcdFlags, isFlagInRelease } from '../../plan/etcd-flags.ts';
+import type { FlagUrl } from '../../plan/flag-values.ts';
 import {
   type DoctorFinding,
   doctorAdvisoryFinding,
@@ -16,7 +17,6 @@ import {
   isFlagEnabled,
   isSecure,
   listenUrls,
-  type MemberUrl,
   requiresClientCertificate,
   type SettingsRule,
   type TlsFlagPrefix,
@@ -27,11 +27,11 @@ import {
 
 const advertiseFlags = { '': 'advertise-client-urls', 'peer-': 'initial-advertise-peer-urls' } as const;
 
-const isPlain = ({ scheme }: MemberUrl): boolean => scheme === 'http';
-const isRemote = ({ host }: MemberUrl): boolean => !isLoopback(host);
+const isPlain = ({ scheme }: FlagUrl): boolean => scheme === 'http';
+const isRemote = ({ host }: FlagUrl): boolean => !isLoopback(host);
 
 /** The URLs at which a client needs no certificate. It can then read all keys, unless auth is enabled in the store. */
-export const unauthenticatedUrls = (member: ConfiguredMember): MemberUrl[] =>
+export const unauthenticatedUrls = (member: ConfiguredMember): FlagUrl[] =>
   listenUrls(member, '').filter(
     (url) => isPlain(url) || (isSecure(url) && member.gaps.length === 0 && !requiresClientCertificate(member, '')),
   );
@@ -54,7 +54,7 @@ const deadAddresses: SettingsRule = (member) => {
 function plainFindings(member: ConfiguredMember, prefix: TlsFlagPrefix): DoctorFinding[] {
   const { settings, where } = member;
   const listened = listenUrls(member, prefix);
-  const describe = ({ flag, text }: MemberUrl): string =>
+  const describe = ({ flag, text }: FlagUrl): string =>
     `--${flag}=${text}${settings.has(flag) ? '' : ' (the default)'}`;
   const certificate = `${prefix}cert-file`;
   if (!settings.has(certificate)) {

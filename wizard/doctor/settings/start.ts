@@ -1,16 +1,16 @@
 // The combinations of settings with which etcd does not start: `Config.Validate`, its listeners and `VerifyBootstrap`.
+// Those that a plan can have are in plan/flag-rules.ts.
 
-import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.ts';
-import { isReleaseBefore } from '../../plan/etcd-flags.ts';
+import { canonicalHost, isIpAddress } from '../../plan/address.ts';
+import { addressOf, findFlagRefusals } from '../../plan/flag-rules.ts';
+import { type FlagUrl, isValidUrl } from '../../plan/flag-values.ts';
 import { doctorErrorFinding } from '../finding.ts';
-import { isValidUrl } from './flag-values.ts';
 import {
   type ConfiguredMember,
   initialCluster,
   isFlagEnabled,
   isSecure,
   listenUrls,
-  type MemberUrl,
   type SettingsRule,
   type TlsFlagPrefix,
   tlsFlagPrefixes,
@@ -18,44 +18,27 @@ import {
 } from './member.ts';
 import { isResolved } from './values.ts';
 
-type Refusal = readonly [what: string, hint: string];
+type Refusal = readonly [what: string, hint: string | undefined];
 type Check = (member: ConfiguredMember) => readonly Refusal[];
 
-const isCheckable = (url: MemberUrl): boolean => /^https?$/.test(url.scheme) && isResolved(url.text) && isValidUrl(url);
-const addressOf = ({ host }: MemberUrl): string => (host === 'localhost' ? '127.0.0.1' : canonicalHost(host));
-export const allListenUrls = (member: ConfiguredMember): MemberUrl[] =>
+const isCheckable = (url: FlagUrl): boolean => /^https?$/.test(url.scheme) && isResolved(url.text) && isValidUrl(url);
+export const allListenUrls = (member: ConfiguredMember): FlagUrl[] =>
   [...listenUrls(member, ''), ...listenUrls(member, 'peer-'), ...urlsOf(member, 'listen-metrics-urls')].filter(
     isCheckable,
   );
 
-const listenAddresses: Check = (member) =>
-  allListenUrls(member)
-    .filter((url) => !isIpAddress(addressOf(url)))
-    .map(({ flag, text }) => [
-      `--${flag}=${text} is not an IP address`,
-      'listen on an address of the host, or on 0.0.0.0',
-    ]);
-
-const sharedPorts: Check = (member) => {
-  const urls = allListenUrls(member)
-    .filter(({ port }) => port !== '0')
-    .slice(0, 100);
-  const collide = (a: MemberUrl, b: MemberUrl): boolean =>
-    a.port === b.port &&
-    // One listener serves all client URLs with the same address.
-    !(a.flag === b.flag && a.host === b.host && (a.flag === 'listen-client-urls' || a.text === b.text)) &&
-    (addressOf(a) === addressOf(b) || isUnspecified(a.host) || isUnspecified(b.host));
-  return urls.flatMap((url, at) =>
-    urls
-      .slice(0, at)
-      .filter((other) => collide(other, url))
-      .map(
-        (other): Refusal => [
-          `${other.text} and ${url.text} need the same port`,
-          'remove one, or use another port; 0.0.0.0 includes every address',
-        ],
-      ),
-  );
+const sharedWithPlans: Check = (member) => {
+  const { settings, gaps, release } = member;
+  const read = (flag: string): string | undefined => {
+    const value = settings.get(flag) ?? (gaps.length === 0 ? '' : undefined);
+    return value !== undefined && isResolved(value) ? value : undefined;
+  };
+  const httpFlag = settings.has('listen-client-http-urls') ? 'listen-client-http-urls' : 'listen-client-urls';
+  const servesHttps = urlsOf(member, httpFlag).some(isSecure);
+  return findFlagRefusals({ read, listeners: allListenUrls(member), servesHttps, release }).map(({ what, hint }) => [
+    what,
+    hint,
+  ]);
 };
 
 const advertised: Check = (member) => {
@@ -76,43 +59,6 @@ const advertised: Check = (member) => {
     ...(isMissing ? [['--listen-client-urls is set without --advertise-client-urls', hint] as const] : []),
   ];
 };
-
-const timeouts: Check = ({ settings, gaps }) => {
-  const heartbeat = settings.get('heartbeat-interval');
-  const election = settings.get('election-timeout');
-  if (gaps.length > 0 && (heartbeat === undefined || election === undefined)) return [];
-  const heartbeatMs = Number(heartbeat ?? 100);
-  const electionMs = Number(election ?? 1000);
-  if (!(heartbeatMs <= 0 || electionMs < 5 * heartbeatMs || electionMs > 50_000)) return [];
-  const hint = 'the election timeout must be at least five heartbeat intervals, and at most 50000';
-  return [[`--election-timeout=${electionMs} with --heartbeat-interval=${heartbeatMs}`, hint]];
-};
-
-const tlsVersions: Check = ({ settings }) => {
-  if (settings.get('tls-min-version') !== 'TLS1.3') return [];
-  if (settings.get('tls-max-version') === 'TLS1.2')
-    return [['--tls-min-version is above --tls-max-version', 'remove one of them']];
-  return settings.has('cipher-suites')
-    ? [['--cipher-suites with --tls-min-version=TLS1.3', 'remove --cipher-suites']]
-    : [];
-};
-
-/** Go's HTTP/2 server requires one of these (RFC 7540, section 9.2.2). The peer port does not use it. */
-const requiredSuites = ['TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256', 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256'];
-
-const http2Suites: Check = (member) => {
-  const { settings } = member;
-  const suites = settings.get('cipher-suites');
-  if (suites === undefined || !isResolved(suites) || settings.get('tls-min-version') === 'TLS1.3') return [];
-  const flag = settings.has('listen-client-http-urls') ? 'listen-client-http-urls' : 'listen-client-urls';
-  if (!urlsOf(member, flag).some(isSecure) || requiredSuites.some((suite) => suites.includes(suite))) return [];
-  return [['--cipher-suites lacks the suite that HTTP/2 requires', `add ${requiredSuites.join(' or ')}`]];
-};
-
-const logger: Check = ({ settings, release }) =>
-  settings.get('logger') === 'capnslog' && release !== undefined && !isReleaseBefore(release, [3, 5])
-    ? [['--logger=capnslog was removed in etcd 3.5', 'use --logger=zap']]
-    : [];
 
 /** Whether etcd loads the certificate files of a port. It always loads those with which it connects to its peers. */
 export const loadsCertificates = (member: ConfiguredMember, prefix: TlsFlagPrefix): boolean =>
@@ -147,7 +93,7 @@ const discovery: Check = ({ settings }) => {
 /**
  * etcd resolves host names before it compares URLs, so two different names may be equal. It does not resolve localhost.
  */
-const mayBeSame = (a: MemberUrl, b: MemberUrl): boolean =>
+const mayBeSame = (a: FlagUrl, b: FlagUrl): boolean =>
   a.scheme === b.scheme &&
   a.port === b.port &&
   (canonicalHost(a.host) === canonicalHost(b.host) || [a, b].some((url) => !isIpAddress(addressOf(url))));
@@ -188,18 +134,7 @@ const firstStart: Check = (member) => {
   );
 };
 
-const checks = [
-  listenAddresses,
-  sharedPorts,
-  advertised,
-  timeouts,
-  tlsVersions,
-  http2Suites,
-  logger,
-  keyPairs,
-  discovery,
-  firstStart,
-];
+const checks = [sharedWithPlans, advertised, keyPairs, discovery, firstStart];
 
 export const startupFailureRule: SettingsRule = (member) =>
   checks

@@ -7,9 +7,10 @@ import { readSnapshotMembers, type SnapshotMember } from '#cluster/snapshots';
 import { PkiError, readBytes } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { canonicalHost, isIpAddress, isUnspecified } from '../../plan/address.ts';
+import { type FlagUrl, parseUrl } from '../../plan/flag-values.ts';
 import { quoteValue } from '../../util/format.ts';
 import { type DoctorFinding, doctorErrorFinding, doctorSkippedFinding } from '../finding.ts';
-import { type ConfiguredMember, listenUrls, type MemberUrl, parseUrl, urlsOf } from './member.ts';
+import { type ConfiguredMember, listenUrls, urlsOf } from './member.ts';
 
 /** A segment of the log has 64 MB, and one more entry. */
 const maxFileBytes = 128 * 1024 * 1024;
@@ -17,7 +18,7 @@ const maxSegments = 16;
 const maxEntryBytes = 4096;
 
 /** Host names may resolve to any address. */
-const serves = (listener: MemberUrl, url: MemberUrl): boolean =>
+const serves = (listener: FlagUrl, url: FlagUrl): boolean =>
   listener.scheme === url.scheme &&
   listener.port === url.port &&
   (isUnspecified(listener.host) ||
@@ -57,7 +58,7 @@ async function updatedUrls(id: string, data: string, wal: string): Promise<strin
 
 /** The database may lack the name of a member that has joined later. */
 function findOwnEntry(members: readonly SnapshotMember[], member: ConfiguredMember): SnapshotMember | undefined {
-  const addressOf = ({ host, port }: MemberUrl): string => `${host} ${port}`;
+  const addressOf = ({ host, port }: FlagUrl): string => `${host} ${port}`;
   const addresses = urlsOf(member, 'initial-advertise-peer-urls').map(addressOf);
   return (
     members.find(({ peerUrls }) => peerUrls.some((url) => addresses.includes(addressOf(parseUrl('', url))))) ??

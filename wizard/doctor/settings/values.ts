@@ -1,5 +1,7 @@
 // Values that can't be resolved from a file. They are replaced by a marker, so that the rest can still be checked.
 
+import { placeholderPattern } from '../../plan/flag-values.ts';
+
 /** Stands for a value that is only known when the member starts, such as the address of a pod. */
 export const unresolvedMarker = (name: string): string =>
   `‹${name
@@ -45,8 +47,6 @@ export function markTemplateValues(text: string): { readonly text: string; reado
     .replace(/\{\{([^{}\n]*)\}\}|<%=([^<>%\n]*)%>/g, (_, curly?: string, erb?: string) =>
       unresolvedMarker(curly ?? erb ?? ''),
     )
-    .replace(/(?<!<)<([A-Za-z][\w -]{0,60}\w)>|\b(YOUR[-_][A-Z0-9_-]+)/g, (_, angled?: string, named?: string) =>
-      placeholderMarker(angled ?? named ?? ''),
-    );
+    .replace(placeholderPattern, (_, angled?: string, named?: string) => placeholderMarker(angled ?? named ?? ''));
   return { text: marked, hasTemplateLogic: withoutLogic !== withoutComments };
 }

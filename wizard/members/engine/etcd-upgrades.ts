@@ -4,6 +4,8 @@
 import coerce from 'semver/functions/coerce.js';
 import satisfies from 'semver/functions/satisfies.js';
 import type { V2Request } from '#cluster/snapshots';
+import { parseRelease } from '../../plan/etcd-flags.ts';
+import { findRejectedValues } from '../../plan/flag-rules.ts';
 import type { Finding } from '../../util/errors/finding.ts';
 import { command } from '../../util/errors/hints.ts';
 import { latestEtcdReleases } from './etcd-versions.ts';
@@ -57,55 +59,6 @@ const minorVersions: Readonly<Record<number, MinorVersion>> = {
     canDowngrade: true,
   },
 };
-
-interface RejectedValue {
-  readonly setting: string;
-  readonly value: RegExp;
-  /** The releases that exit, as a semver range. */
-  readonly versions: string;
-  /** Another setting with which they accept it. */
-  readonly unless?: { readonly setting: string; readonly value: string };
-  /** By default, the setting is to be removed. */
-  readonly fix?: string;
-}
-
-/**
- * The values that a plan may have, and that only some releases accept. `etcd --version` checks none of them. A release
- * that lacks the whole flag ignores its variable: see etcd-flags.ts.
- */
-const rejectedValues: readonly RejectedValue[] = [
-  // embed/config_logging.go. The default logger of 3.4 takes a single output, and no file.
-  { setting: 'logger', value: /^capnslog$/, versions: '^3.5' },
-  ...['log-outputs', 'log-output'].map((setting) => ({
-    setting,
-    value: /^(?!(default|stdout|stderr)?$)/,
-    versions: '3.4',
-    unless: { setting: 'logger', value: 'zap' },
-    fix: 'add the setting logger: zap to the plan',
-  })),
-  // etcdmain/config.go
-  { setting: 'v2-deprecation', value: /^not-yet$/, versions: '^3.6' },
-  { setting: 'v2-deprecation', value: /^write-only-skip-check$/, versions: '3.5.0 - 3.5.31 || 3.6.0 - 3.6.12' },
-  {
-    setting: 'v2-deprecation',
-    value: /^(?!(not-yet|write-only(-skip-check|-drop-data)?|gone)?$)/,
-    versions: '^3.5',
-  },
-  // features/etcd_features.go
-  ...['FastLeaseKeepAlive', 'PriorityRequest'].map((gate) => ({
-    setting: 'feature-gates',
-    value: new RegExp(`\\b${gate}\\b`),
-    versions: '3.6',
-    fix: `remove ${gate} from feature-gates in the plan`,
-  })),
-  // auth/options.go
-  {
-    setting: 'auth-token',
-    value: /\bsign-method=EdDSA\b/,
-    versions: '3.4 - 3.5',
-    fix: 'use another sign-method in the plan, such as ES256',
-  },
-];
 
 const newestKnown = Math.max(...Object.keys(minorVersions).map(Number));
 
@@ -234,17 +187,11 @@ export function checkStoredData(stored: string | undefined, version: string): re
 
 /** Finds the settings with which this version exits, although other versions accept them. */
 export function findRejectedSettings(settings: Readonly<Record<string, unknown>>, version: string): Finding[] {
-  const parsed = coerce(version);
-  if (parsed === null) return [];
-  return rejectedValues.flatMap(({ setting, value, versions, unless, fix }) => {
-    const given = String(settings[setting] ?? '');
-    if (!satisfies(parsed, versions) || !value.test(given)) return [];
-    if (unless !== undefined && settings[unless.setting] === unless.value) return [];
-    return {
-      what: `etcd ${version} does not start with the setting ${setting}: ${given}`,
-      hint: `${fix ?? `remove ${setting} from the plan`}, and run ${command('apply --live')}`,
-    };
-  });
+  const read = (flag: string): string => String(settings[flag] ?? '');
+  return findRejectedValues({ read, release: parseRelease(version) }).map(({ what, hint }) => ({
+    what,
+    hint: `in the plan, ${hint}; then run ${command('apply --live')}`,
+  }));
 }
 
 /** Whether this version can't replay all of a log's entries of the v2 API. */

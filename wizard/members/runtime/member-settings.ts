@@ -3,18 +3,9 @@ import { flagToEnvName } from '#cluster/settings';
 import { publicMode } from '#pki';
 import { environmentFile, type Variables } from '#templates';
 import { crlFileName, memberFiles, memberFolder } from '../../dir/layout.ts';
-import { httpsUrl } from '../../plan/address.ts';
 import { compactsByDefault, defaultRetention, retentionVariable } from '../../plan/compaction.ts';
-import { mergeListeners, ownListeners } from '../../plan/listeners.ts';
-import {
-  clientUrl,
-  effectiveSettings,
-  type Member,
-  type Plan,
-  peerListenAddress,
-  peerUrl,
-  plannedEtcdVersion,
-} from '../../plan/plan.ts';
+import { listenFlagsOf } from '../../plan/listeners.ts';
+import { clientUrl, effectiveSettings, type Member, type Plan, peerUrl, plannedEtcdVersion } from '../../plan/plan.ts';
 import { engineFor } from '../engine/engines.ts';
 import type { RuntimeFile } from './runtime-file.ts';
 
@@ -37,21 +28,19 @@ export function memberSettings(
   { certificates, revocations, data, hasOwnHost }: Placement,
 ): Variables {
   const file = (name: keyof typeof memberFiles): string => join(certificates, memberFiles[name]);
-  const {
-    'listen-client-urls': clients,
-    'listen-metrics-urls': metrics,
-    ...settings
-  } = effectiveSettings(plan, member);
-  const listeners = ownListeners(member, hasOwnHost);
-  const own = Object.entries(settings).map(([name, value]) => [flagToEnvName(name), String(value)]);
+  const settings = effectiveSettings(plan, member);
+  const listeners = listenFlagsOf(member, settings, hasOwnHost);
+  const own = Object.entries(settings)
+    .filter(([name]) => !(name in listeners))
+    .map(([name, value]) => [flagToEnvName(name), String(value)]);
   return {
     ETCD_NAME: member.name,
     ETCD_DATA_DIR: data,
-    ETCD_LISTEN_CLIENT_URLS: mergeListeners(listeners['listen-client-urls'], clients),
+    ETCD_LISTEN_CLIENT_URLS: listeners['listen-client-urls'],
     ETCD_ADVERTISE_CLIENT_URLS: clientUrl(member),
-    ETCD_LISTEN_PEER_URLS: httpsUrl(peerListenAddress(member), member.peerPort),
+    ETCD_LISTEN_PEER_URLS: listeners['listen-peer-urls'],
     ETCD_INITIAL_ADVERTISE_PEER_URLS: peerUrl(member),
-    ...(hasOwnHost && { ETCD_LISTEN_METRICS_URLS: mergeListeners(listeners['listen-metrics-urls'], metrics) }),
+    ...(hasOwnHost && { ETCD_LISTEN_METRICS_URLS: listeners['listen-metrics-urls'] }),
     ETCD_INITIAL_CLUSTER: plan.members.map((each) => `${each.name}=${peerUrl(each)}`).join(','),
     ETCD_INITIAL_CLUSTER_TOKEN: plan.cluster.name,
     ETCD_INITIAL_CLUSTER_STATE: member.joins === true ? 'existing' : 'new',

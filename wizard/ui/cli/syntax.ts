@@ -71,12 +71,11 @@ export async function addEtcdFlags(init: Parser, args: readonly string[]): Promi
   for (const [at, arg] of args.entries()) {
     const flag = flagOf(arg);
     if (!flag.startsWith('--') || ['--help', '--version'].includes(flag) || findOption(init, flag)) continue;
-    const { checkSettings, describeSetting } = await import('#cluster/settings');
+    const { describeSetting, isBooleanFlag } = await import('#cluster/settings');
     const name = flag.slice(2);
     if (describeSetting(name) === undefined) continue;
-    const accepts = (value: string): boolean => checkSettings({ [name]: value }).length === 0;
     // The word after a boolean flag is a host.
-    const isBare = arg === flag && accepts('false') && !accepts('text') && !/^(true|false)$/.test(args[at + 1] ?? '');
+    const isBare = arg === flag && isBooleanFlag(name) && !/^(true|false)$/.test(args[at + 1] ?? '');
     init.addOption(new Option(isBare ? flag : `${flag} <value>`).hideHelp());
     setsField(init, flag, fieldsByOption.get(flag) ?? `cluster.settings.${name}`);
   }

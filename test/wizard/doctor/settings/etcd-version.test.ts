@@ -38,3 +38,25 @@ for (const [minor, text, expected] of lacking)
     t.is(hints.length, 1);
     t.regex(hints[0] ?? '', expected);
   });
+
+/** Flags, and the minor versions that exit with them. */
+const values = [
+  ['--logger=capnslog', [5, 6, 7]],
+  ['--log-outputs=/var/log/etcd.log', [4]],
+  ['--log-outputs=/var/log/etcd.log --logger=zap', []],
+  ['--v2-deprecation=not-yet', [6, 7]],
+  ['--max-wals=-1', [4, 5, 6, 7]],
+  ['--quota-backend-bytes=-1 --auto-compaction-retention=+5 --backend-batch-interval=5μs', []],
+  ['--heartbeat-interval=300', [4, 5, 6, 7]],
+  ['--tls-min-version=TLS1.3 --tls-max-version=TLS1.2', [4, 5, 6, 7]],
+] as const;
+
+for (const [flags, expected] of values)
+  test(`the versions of etcd that refuse ${flags}`, async (t) => {
+    const refusing = [];
+    for (const minor of [4, 5, 6, 7]) {
+      const { found } = await examine(t, `etcd ${flags}\n`, { release: [3, minor] });
+      if (found.some(({ code }) => code === 'settings-refused')) refusing.push(minor);
+    }
+    t.deepEqual(refusing, [...expected]);
+  });

@@ -4,7 +4,7 @@
 import { join } from 'node:path';
 import { readText } from '#pki';
 import { planFile } from '../../../dir/layout.ts';
-import { parsePlanText } from '../../../plan/parse.ts';
+import { openPlanText } from '../../../plan/parse.ts';
 import { clientUrl, type Plan } from '../../../plan/plan.ts';
 import type { Context } from '../command.ts';
 
@@ -23,7 +23,7 @@ export function noteOtherKit({ environment, terminal, dir }: Context, plan: Plan
 export async function noteUnusedPlan(context: Context): Promise<void> {
   const path = join(context.dir, planFile);
   const plan = await readText(path)
-    .then((text) => parsePlanText(text, path).plan)
+    .then((text) => openPlanText(text, path).plan)
     .catch(() => undefined);
   if (plan !== undefined) noteOtherKit(context, plan, 'kit');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readText } from '#pki';
 import { planFile } from '../../../dir/layout.ts';
 import { listChangesBetween } from '../../../operations/apply/between-plans.ts';
-import { parsePlanText } from '../../../plan/parse.ts';
+import { openPlanText, refuseNewMistakes } from '../../../plan/parse.ts';
 import { exitCodes } from '../../../util/errors/errors.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { pluralize } from '../../../util/format.ts';
@@ -23,8 +23,8 @@ export function requireOnlyBase(given: Options<'plan'>): void {
 /** Lists the changes from the plan in `file`, which may be a pipe, to DIR's plan. */
 export async function compareWithBase({ dir, terminal }: Context, file: string): Promise<CommandResult> {
   const path = join(dir, planFile);
-  const { plan: base } = parsePlanText(await readText(file), file);
-  const { plan, warnings } = parsePlanText(await readText(path), path);
+  const { plan: base } = openPlanText(await readText(file), file);
+  const { plan, warnings } = refuseNewMistakes(openPlanText(await readText(path), path), base);
   const changes = listChangesBetween(base, plan);
   terminal.holdMessages();
   for (const warning of warnings) printPlanFinding(terminal, warning);

@@ -1,7 +1,7 @@
 // What the set-up, the menu and `quorate invite` ask about new users, who all get the same access.
 
 import { type ApplicationName, applicationNames, applications } from '../../../plan/applications.ts';
-import { parsePlan } from '../../../plan/parse.ts';
+import { parseEditedPlan } from '../../../plan/parse.ts';
 import { type Plan, type Role, rootUserAndRole } from '../../../plan/plan.ts';
 import { rolePresets } from '../../../plan/presets.ts';
 import { roleNameRule, userNameRule } from '../../../plan/rules.ts';
@@ -65,7 +65,7 @@ export const endDateQuestion = (id: string, subject = 'their access'): Question 
 function planFinding(plan: Plan, names: readonly string[]): Finding | undefined {
   const users = [...plan.access.users, ...names.map((name) => ({ name }))];
   try {
-    parsePlan({ ...plan, access: { ...plan.access, users } }, 'the plan');
+    parseEditedPlan({ ...plan, access: { ...plan.access, users } }, plan);
     return undefined;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;

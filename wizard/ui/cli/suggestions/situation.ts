@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readText } from '#pki';
 import { planFile } from '../../../dir/layout.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
-import { parsePlanText } from '../../../plan/parse.ts';
+import { openPlanText } from '../../../plan/parse.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { NextStep } from '../../../util/errors/hints.ts';
 
@@ -48,7 +48,7 @@ export const editPlanStep = ({ dir, apply }: Situation, change: string): NextSte
 export async function readCluster(dir: string): Promise<Cluster> {
   const path = join(dir, planFile);
   const plan = await readText(path)
-    .then((text) => parsePlanText(text, path).plan)
+    .then((text) => openPlanText(text, path).plan)
     .catch(() => undefined);
   if (plan === undefined) return { mode: 'none' };
   const isDeployed = (await runtimeFor(plan).driver.manager(dir)) === 'ssh';

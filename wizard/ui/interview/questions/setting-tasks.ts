@@ -1,7 +1,7 @@
 // The menu's tasks that change a field of the plan.
 
 import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.ts';
-import { parsePlan } from '../../../plan/parse.ts';
+import { parseEditedPlan } from '../../../plan/parse.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { applyTypedEdits, firstMistake, sanEdit } from '../../../plan/typed-edits.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
@@ -14,7 +14,7 @@ import type { MenuTask } from './task.ts';
 
 function checkEdits(plan: Plan, readEdits: () => readonly FieldEdit[]): Finding | undefined {
   try {
-    parsePlan(applyTypedEdits(plan, readEdits()), 'the plan');
+    parseEditedPlan(applyTypedEdits(plan, readEdits()), plan);
     return undefined;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { parsePlanText } from '../../../plan/parse.ts';
+import { openPlanText, refuseNewMistakes } from '../../../plan/parse.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { printPlan } from '../../../plan/print.ts';
 import type { Finding } from '../../../util/errors/finding.ts';
@@ -48,5 +48,5 @@ export const checkPathAbsent = (path: string): Finding | undefined =>
 /** Applies `added` to the plan's text, and returns the first validation error of the result, if any. */
 export const validatePlanEdit = (plan: Plan, added: (text: string) => string): Finding | undefined =>
   catchAsFinding(() => {
-    parsePlanText(added(printPlan(plan)), 'the plan');
+    refuseNewMistakes(openPlanText(added(printPlan(plan)), 'the plan'), plan);
   });
