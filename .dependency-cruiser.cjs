@@ -157,7 +157,7 @@ module.exports = {
       comment: 'ask Runtime instead; only `quorate deploy` is specific to hosts',
       severity: 'error',
       from: { path: '^wizard/', pathNot: '^wizard/(members/runtime|operations/(deploy|takeover))/' },
-      to: matching('^wizard/members/runtime/(hosts/|external/|statefulset/|systemd|static-pod|unmanaged)'),
+      to: matching('^wizard/members/runtime/(hosts/|external/|statefulset/|systemd|static-pod)'),
     },
     {
       name: 'local-behind-runtime',

@@ -8,7 +8,7 @@ import { initialStatefulSet, statefulSetRows } from './rows/statefulset.ts';
 
 async function renderedValue({ planFile }: Cluster, path: string): Promise<unknown> {
   const { plan } = parsePlanText(await readFile(planFile, 'utf8'), planFile);
-  const [manifests] = runtimeFor(plan).layout.clusterFiles?.() ?? [];
+  const [manifests] = runtimeFor(plan).layout.clusterFiles();
   const objects = parseAllDocuments(manifests?.content ?? '').map((document) => document.toJS());
   const statefulSet = objects.find(({ kind }) => kind === 'StatefulSet');
   return path.split('.').reduce((node, key) => (Array.isArray(node) ? node.at(Number(key)) : node?.[key]), statefulSet);

@@ -81,7 +81,7 @@ export async function openWritingSite(
 async function enforceEndDates({ client, now, signal }: AccessSite, { plan, dir, runtime }: Workspace): Promise<void> {
   const enforcer = enforcerOf(plan);
   if (enforcer === 'certificate') await endPassedGrants(client, now, signal);
-  else if (enforcer === 'process') await runtime.driver.startEndDateProcess?.(dir);
+  else if (enforcer === 'process' && runtime.driver.kind === 'local') await runtime.driver.startEndDateProcess(dir);
 }
 
 /**

@@ -9,6 +9,7 @@ import { gitExposureWarning, protectFromGit } from '../dir/gitignore.ts';
 import { takeLock } from '../dir/lock.ts';
 import { finishCaSwap } from '../dir/rotation-stage.ts';
 import { memberTrustOf, readMemberTrust } from '../dir/trusted-cas.ts';
+import { checkSettings } from '../members/runtime/runtime.ts';
 import type { Workspace } from '../members/workspace.ts';
 import type { Plan } from '../plan/plan.ts';
 import { mapConcurrent } from '../util/concurrent.ts';
@@ -267,7 +268,7 @@ async function checkEndDates(workspace: Workspace, { scope }: ArtifactOptions): 
 async function checkMemberSettings(workspace: Workspace, { scope }: ArtifactOptions): Promise<void> {
   if (scope !== undefined) return;
   await requirePeerDomainKept(workspace);
-  await workspace.runtime.driver.checkSettings?.(workspace.dir);
+  await checkSettings(workspace);
 }
 
 /**

@@ -10,5 +10,6 @@ import { updateApplicationKits } from './application-kit.ts';
 export async function updateBundles(plan: Plan, dir: string): Promise<void> {
   await updateKubeadmFiles(dir);
   await updateApplicationKits(plan, dir);
-  await runtimeFor(plan).driver.updateBundle?.(dir);
+  const { driver } = runtimeFor(plan);
+  if (driver.kind === 'statefulset') await driver.updateSecret(dir);
 }

@@ -62,12 +62,14 @@ export function desiredArtifacts(plan: Plan, dir: string, changed?: ReadonlySet<
       ? [{ kind: 'folder', path: membersFolder, mode: publicFolderMode } as const]
       : []),
   ];
-  const clusterFiles = (runtime.layout.clusterFiles?.() ?? []).flatMap((file): Artifact[] => [
-    ...(folders.some(({ path }) => path === dirname(file.path))
-      ? []
-      : [{ kind: 'folder', path: dirname(file.path), mode: privateFolderMode } as const]),
-    { kind: 'file', ...file },
-  ]);
+  const clusterFiles = runtime.layout
+    .clusterFiles()
+    .flatMap((file): Artifact[] => [
+      ...(folders.some(({ path }) => path === dirname(file.path))
+        ? []
+        : [{ kind: 'folder', path: dirname(file.path), mode: privateFolderMode } as const]),
+      { kind: 'file', ...file },
+    ]);
   const users = kitUsersOf(plan);
   const members = plan.members.flatMap((member) => memberArtifacts(plan, member, dir));
   const issues = [

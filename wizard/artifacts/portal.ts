@@ -3,7 +3,7 @@ import { privateMode, publicMode, readText } from '#pki';
 import { portalUnit } from '#templates';
 import { memberTree, portalFiles, portalFolder, providerCaFile } from '../dir/layout.ts';
 import { commonLayout, hostCrlPath, unprivilegedPortMin } from '../members/runtime/host-layout.ts';
-import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { hostLayoutFor, runtimeFor } from '../members/runtime/runtimes.ts';
 import type { Plan, PortalSettings } from '../plan/plan.ts';
 import { clientUrl } from '../plan/plan.ts';
 import { listenAddressOf } from '../plan/portal-listen.ts';
@@ -110,9 +110,8 @@ export function portalArtifacts(plan: Plan): Artifact[] {
 }
 
 function revocationListOf(plan: Plan, { member }: PortalSettings): string {
-  const runtime = runtimeFor(plan);
-  if (member !== undefined) return hostCrlPath(runtime.layout.hostLayout());
-  return relative(portalFolder(), runtime.layout.crlPath(plan.members[0]?.name ?? ''));
+  if (member !== undefined) return hostCrlPath(hostLayoutFor(plan));
+  return relative(portalFolder(), runtimeFor(plan).layout.crlPath(plan.members[0]?.name ?? ''));
 }
 
 /** The unit of a portal that runs beside a member, relative to DIR. */
@@ -124,7 +123,7 @@ function unitOf(plan: Plan, portal: PortalSettings): Artifact[] {
   const { member, signIn } = portal;
   if (member === undefined) return [];
   const { signInSecret, ...files } = portalFiles;
-  const { prefix, etc, portalCommand } = runtimeFor(plan).layout.hostLayout();
+  const { prefix, etc, portalCommand } = hostLayoutFor(plan);
   const content = portalUnit({
     name: `${prefix}-portal`,
     cluster: plan.cluster.name,

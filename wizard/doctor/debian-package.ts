@@ -15,8 +15,9 @@ export const localPackageFindings = async (where: string, folder: string): Promi
 
 export async function hostPackageFindings(workspace: Workspace): Promise<DoctorFinding[]> {
   const { plan, runtime } = workspace;
+  if (runtime.driver.kind !== 'ssh') return [];
   const { dataFolder } = commonLayout(plan);
   const exposed = plan.members.filter((member) => isDeletedByPurge(dataFolder(member)));
-  const found = (await runtime.driver.findEtcdPackages?.(workspace, exposed)) ?? [];
+  const found = await runtime.driver.findEtcdPackages(workspace, exposed);
   return found.map((member) => purgeFinding(member.name, dataFolder(member)));
 }

@@ -11,6 +11,7 @@ import { readUpkeepResults } from '../dir/upkeep-record.ts';
 import { futureBackupHint, futureDatedBackups } from '../members/client/backup-files.ts';
 import { unitFolder } from '../members/runtime/host-layout.ts';
 import { probeMemberPorts, probePort } from '../members/runtime/ports.ts';
+import { stoppedMembers } from '../members/runtime/runtime.ts';
 import type { Workspace } from '../members/workspace.ts';
 import { serviceName } from '../plan/plan.ts';
 import { runsUnattended } from '../plan/validity.ts';
@@ -27,8 +28,9 @@ import {
 } from './finding.ts';
 
 /** Checks that the ports of stopped members are free. */
-export async function portFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {
-  const stopped = await runtime.driver.stoppedMembers(dir);
+export async function portFindings(workspace: Workspace): Promise<DoctorFinding[]> {
+  const { plan } = workspace;
+  const stopped = await stoppedMembers(workspace);
   const looked = plan.members.map(async (member) => {
     if (!stopped.includes(member.name)) return [];
     const finding = await probeMemberPorts(member, probePort);

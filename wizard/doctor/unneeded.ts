@@ -10,6 +10,7 @@ import { isFromPortal } from '../certificates/inventory/ledger.ts';
 import { listCertificates } from '../certificates/managed.ts';
 import { withDirLedgers } from '../dir/authority.ts';
 import { readRotationStage } from '../dir/rotation-stage.ts';
+import { pendingUploads } from '../members/runtime/runtime.ts';
 import type { Workspace } from '../members/workspace.ts';
 import { type Plan, usersOf } from '../plan/plan.ts';
 import { mapConcurrent } from '../util/concurrent.ts';
@@ -63,7 +64,7 @@ function findUnneeded(
 export async function unneededCertificateFindings(workspace: Workspace): Promise<DoctorFinding[]> {
   const { plan, dir, now, runtime } = workspace;
   const { driver } = runtime;
-  const others = [...(await driver.foreignMembers(dir)), ...(await driver.pendingChanges(dir))];
+  const others = [...(await driver.foreignMembers(dir)), ...(await pendingUploads(workspace))];
   const skip = (why: string): DoctorFinding[] => [
     doctorSkippedFinding('the ledger', 'certificates of unused keys', why),
   ];

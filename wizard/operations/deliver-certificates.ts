@@ -1,6 +1,8 @@
 import type { RevocationResult } from '../certificates/revoking.ts';
-import type { PendingChange } from '../members/runtime/runtime.ts';
-import { runtimeFor } from '../members/runtime/runtimes.ts';
+import { hostCrlPath } from '../members/runtime/host-layout.ts';
+import { type PendingChange, pendingUploads } from '../members/runtime/runtime.ts';
+import { hostLayoutFor, runtimeFor } from '../members/runtime/runtimes.ts';
+import { runsOnThisMachine } from '../members/runtime/ssh/this-machine.ts';
 import type { Workspace } from '../members/workspace.ts';
 import type { Plan } from '../plan/plan.ts';
 import { WizardError } from '../util/errors/errors.ts';
@@ -8,12 +10,15 @@ import { command } from '../util/errors/hints.ts';
 import { leaveStep } from '../util/errors/work.ts';
 import { pluralize } from '../util/format.ts';
 
+export const confirmHostUpdate = ({ plan, confirm }: Workspace, members: readonly string[]): Promise<boolean> =>
+  confirm(`Update the hosts of ${members.join(', ')}${plan.members.every(runsOnThisMachine) ? '' : ' over SSH'} now?`);
+
 const membersWith = (pending: readonly PendingChange[], wanted: PendingChange['scope']): readonly string[] =>
   pending.filter(({ scope }) => scope === wanted).map(({ member }) => member);
 
 async function mayUpload(workspace: Workspace, names: readonly string[]): Promise<boolean> {
-  const { upload, runtime } = workspace;
-  upload.isDeclined ||= !(await runtime.driver.confirmChange(workspace, names));
+  const { upload } = workspace;
+  upload.isDeclined ||= !(await confirmHostUpdate(workspace, names));
   return !upload.isDeclined;
 }
 
@@ -22,7 +27,7 @@ async function mayUpload(workspace: Workspace, names: readonly string[]): Promis
  * pending. Call it after a command has changed DIR.
  */
 export async function uploadCertificates(workspace: Workspace): Promise<void> {
-  const names = membersWith(await workspace.runtime.driver.pendingChanges(workspace.dir), 'certificates');
+  const names = membersWith(await pendingUploads(workspace), 'certificates');
   if (names.length > 0 && (await mayUpload(workspace, names))) {
     const { deliverChanges } = await import('../members/rollout/deliver.ts');
     const uploads =
@@ -53,7 +58,7 @@ async function uploadAtEnd(workspace: Workspace, isOwn: boolean): Promise<void> 
     if (!(error instanceof UnreachedHostsError)) throw error;
     if (!isOwn) return printPendingHostChanges(workspace);
     if (!error.isPartial) throw error;
-    const names = fetchingMembers(await workspace.runtime.driver.pendingChanges(workspace.dir));
+    const names = fetchingMembers(await pendingUploads(workspace));
     const closes = workspace.engine.closesRevokedConnections ? '' : ', and closes their connections';
     const ofFetch = `revoked certificates work at ${names} until the host fetches the list, within two minutes of rejoining; once it is back, ${command('apply')} verifies that${closes}`;
     throw new WizardError('upload-pending', error.message, { hint: names === '' ? error.hint : ofFetch, cause: error });
@@ -77,11 +82,11 @@ export async function prepareUpload(
   { isNeeded, mayDecline }: UploadOptions,
 ): Promise<(workspace: Workspace) => Promise<void>> {
   // A command may repair what can't be read now.
-  const earlier = (await (plan && runtimeFor(plan).driver.pendingChanges(dir))?.catch(() => [])) ?? [];
+  const earlier = plan === undefined ? [] : await pendingUploads({ dir, runtime: runtimeFor(plan) }).catch(() => []);
   const isNew = ({ scope, digest }: PendingChange): boolean =>
     scope === 'certificates' && !earlier.some((each) => each.digest === digest);
   return async (workspace) => {
-    const pending = await workspace.runtime.driver.pendingChanges(dir);
+    const pending = await pendingUploads(workspace);
     const isOwn = isNeeded || pending.some(isNew);
     await uploadAtEnd(workspace, isOwn);
     if (isOwn && !mayDecline && workspace.upload.isDeclined)
@@ -104,8 +109,8 @@ export async function deliverRevocations(workspace: Workspace): Promise<Error | 
 }
 
 export async function printPendingHostChanges(workspace: Workspace): Promise<void> {
-  const { report, dir } = workspace;
-  const pending = await workspace.runtime.driver.pendingChanges(dir);
+  const { report } = workspace;
+  const pending = await pendingUploads(workspace);
   const certificates = membersWith(
     pending.filter(({ isFetched }) => !isFetched),
     'certificates',
@@ -127,6 +132,14 @@ export async function reportCrlDistribution(
 ): Promise<void> {
   if (listed !== undefined) report.detail(`the revocation list has ${pluralize(listed, 'entry', 'entries')}`);
   if (delivered.length === 0) return;
-  const members = delivered.map(({ member }) => member);
-  for (const line of await runtimeFor(plan).driver.describeCrlCopies(dir, members)) report.say(line);
+  const { driver, layout } = runtimeFor(plan);
+  // With `filesOnly`, verifying the revocation already names the members that lack the list.
+  if (driver.kind !== 'ssh' || (await driver.manager(dir)) === 'ssh') return;
+  // Skip adopted members, which do not read the list from Quorate's path.
+  const adopted = await driver.foreignMembers(dir);
+  const own = delivered.filter(({ member }) => !adopted.includes(member));
+  if (own.length === 0) return;
+  const onHost = hostCrlPath(hostLayoutFor(plan));
+  report.say('copy the new list to the hosts of the members:');
+  for (const { member } of own) report.say(`  ${layout.crlPath(member)} -> ${member}:${onHost}`);
 }

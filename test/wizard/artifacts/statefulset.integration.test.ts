@@ -75,7 +75,7 @@ const planWith = (kubernetes: string, members = pods) =>
 const afterReplacement = pods.replace('name: demo-1,', 'name: demo-1, joins: true,');
 
 function statefulSetOf(kubernetes: string) {
-  const [file] = runtimeFor(planWith(kubernetes)).layout.clusterFiles?.() ?? [];
+  const [file] = runtimeFor(planWith(kubernetes)).layout.clusterFiles();
   return parseAllDocuments(String(file?.content))
     .map((each) => each.toJS())
     .find(({ kind }) => kind === 'StatefulSet');

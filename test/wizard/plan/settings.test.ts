@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runtimeFor } from '../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor, runtimeFor } from '../../../wizard/members/runtime/runtimes.ts';
 import { openPlanText, parsePlanText, refuseNewMistakes } from '../../../wizard/plan/parse.ts';
 import { WizardError } from '../../../wizard/util/errors/errors.ts';
 import { formatPlanPath } from '../../../wizard/util/errors/finding.ts';
@@ -36,7 +36,7 @@ for (const engine of ['included', 'etcd'])
 test('an instance has its own unit and paths, and a plan without one keeps the usual ones', (t) => {
   const names = (cluster: string): readonly string[] => {
     const plan = parse(`engine: etcd, run: systemd, ${cluster}`);
-    const layout = runtimeFor(plan).layout.hostLayout();
+    const layout = hostLayoutFor(plan);
     return [layout.service, layout.etc, ...plan.members.map(layout.dataFolder)];
   };
   t.deepEqual(names(''), ['etcd', '/etc/quorate', '/var/lib/etcd']);

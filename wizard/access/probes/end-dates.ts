@@ -9,6 +9,7 @@ import { responseTimeoutMs } from '../../members/client/health.ts';
 import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
 import { rootTls } from '../../members/client/versions.ts';
 import { commonLayout } from '../../members/runtime/host-layout.ts';
+import { pendingUploads } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { enforcerOf } from '../../plan/enforcer.ts';
 import { clientUrl } from '../../plan/plan.ts';
@@ -37,8 +38,9 @@ export async function findOutdatedMembers({ plan, dir, signal }: Workspace): Pro
 }
 
 /** One host is enough. Whether the user has installed the files that were written for it can't be seen. */
-async function hasHostWithTimer({ plan, dir, runtime: { driver } }: Workspace): Promise<boolean> {
-  const pending = await driver.pendingChanges(dir);
+async function hasHostWithTimer(workspace: Workspace): Promise<boolean> {
+  const { plan, dir } = workspace;
+  const pending = await pendingUploads(workspace);
   const found = await mapConcurrent(plan.members, async ({ name }) => {
     const isCurrent = !pending.some(({ member, scope }) => member === name && scope === 'settings');
     return isCurrent && pathExists(join(dir, memberTree(name), commonLayout(plan).accessTimer));

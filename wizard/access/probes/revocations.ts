@@ -82,7 +82,7 @@ export async function enforcementSteps(workspace: Workspace, member: string): Pr
     text: `to reject it, give each member a copy of ${crl} as its --client-crl-file (etcd ignores flags if it has a configuration file)${flags}`,
   };
   const takeover = { text: 'or let Quorate take over the members', command: ['deploy'] };
-  return driver.control === 'ssh' ? [byHand, takeover] : [byHand];
+  return driver.kind === 'ssh' ? [byHand, takeover] : [byHand];
 }
 
 async function asksForCertificate(workspace: Workspace, member: string): Promise<boolean> {

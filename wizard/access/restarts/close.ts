@@ -3,6 +3,7 @@
 import { connectedNames } from '../../dir/owed-restarts.ts';
 import { findRevokedUsersAndMembers } from '../../dir/revoked-holders.ts';
 import { isReachable, slowMemberTimeoutMs, surveyMembers } from '../../members/client/survey.ts';
+import { stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command, renderHint } from '../../util/errors/hints.ts';
@@ -14,9 +15,10 @@ import { describeOpenConnections, formatHolders, openConnectionWarnings, restart
 import { type OpenConnections, type OwedRestarts, observeOwedRestarts } from './open-connections.ts';
 
 /** Why Quorate can't restart the members. Undefined if it can. */
-export async function findRestartObstacle({ dir, runtime: { driver } }: Workspace): Promise<string | undefined> {
-  if (!['local', 'ssh'].includes(await driver.manager(dir))) return 'Quorate does not control the members';
-  const stopped = await driver.stoppedMembers(dir);
+export async function findRestartObstacle(workspace: Workspace): Promise<string | undefined> {
+  const { dir, runtime } = workspace;
+  if (!['local', 'ssh'].includes(await runtime.driver.manager(dir))) return 'Quorate does not control the members';
+  const stopped = await stoppedMembers(workspace);
   return stopped.length === 0 ? undefined : `a restart without ${formatNames(stopped)} could lose the quorum`;
 }
 

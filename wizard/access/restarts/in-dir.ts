@@ -66,7 +66,7 @@ export async function oweInDir<Result>(
 ): Promise<Result> {
   const [entry] = await oweRestarts(site, [{ kind: 'watches', users: [...users] }]);
   // The restart stays owed even if this DIR is lost, as that of a cancelled pipeline job is.
-  await site.runtime.driver.storeCopyAhead?.(site);
+  if (site.runtime.driver.kind === 'ssh') await site.runtime.driver.storeCopyAhead(site);
   const result = await change();
   if (entry === undefined) return result;
   const observed = await observeMembers(site, await findReachableMembers(site, site.plan.members));

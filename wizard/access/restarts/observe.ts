@@ -7,6 +7,7 @@ import { withRootClient } from '../../members/client/client.ts';
 import { acceptsConnections } from '../../members/client/health.ts';
 import { locateUnplannedMembers } from '../../members/client/unplanned-members.ts';
 import { rootTls } from '../../members/client/versions.ts';
+import { pendingUploads, stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { clientUrl, type Member } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
@@ -18,9 +19,9 @@ import type { Admission, ClusterObservation, MemberObservation } from './settle.
 export type ObserverSite = Pick<Workspace, 'plan' | 'dir' | 'signal' | 'runtime'>;
 
 /** The members that Quorate runs on this machine, and that have no process. They will start with DIR's files. */
-export async function findStoppedMembers({ dir, runtime: { driver } }: ObserverSite): Promise<readonly string[]> {
-  const foreign = await driver.foreignMembers(dir);
-  return (await driver.stoppedMembers(dir)).filter((name) => !foreign.includes(name));
+export async function findStoppedMembers(site: ObserverSite): Promise<readonly string[]> {
+  const foreign = await site.runtime.driver.foreignMembers(site.dir);
+  return (await stoppedMembers(site)).filter((name) => !foreign.includes(name));
 }
 
 /** The members that accept connections, if root's kit can be used to ask them. */
@@ -70,13 +71,13 @@ export async function observeAdmissions(
   entries: readonly OwedRestart[],
   reachable: readonly Member[],
 ): Promise<Admissions> {
-  const { dir, runtime } = workspace;
+  const { dir } = workspace;
   const isOf = ({ kind, serials, users }: OwedRestart, { serial, subject }: UnconfirmedRevocation): boolean =>
     kind === 'connections' && (serials?.includes(serial) === true || users.includes(subject));
   const isWanted = (revocation: UnconfirmedRevocation): boolean => entries.some((entry) => isOf(entry, revocation));
   const unconfirmed = (await readUnconfirmedRevocations(dir, workspace.now())).filter(isWanted);
   const results = unconfirmed.length === 0 ? [] : await probeRevocations(workspace, isWanted, { only: reachable });
-  const pending = (await runtime.driver.manager(dir)) === 'ssh' ? await runtime.driver.pendingChanges(dir) : [];
+  const pending = await pendingUploads(workspace);
   return {
     results,
     of(entry, member) {

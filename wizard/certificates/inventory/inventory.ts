@@ -1,6 +1,7 @@
 // The certificates in use: when each expires, where that was observed, and what renews it.
 
 import { needsCaImport } from '../../artifacts/missing-ca.ts';
+import { stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { type InventoryEntry, type Observation, toEntry } from '../due.ts';
 import type { ManagedCertificate } from '../managed.ts';
@@ -29,7 +30,7 @@ async function observeLive(
   const { plan, dir } = workspace;
   const { driver } = workspace.runtime;
   const foreign = await driver.foreignMembers(dir);
-  const stopped = await driver.stoppedMembers(dir);
+  const stopped = await stoppedMembers(workspace);
   const others = plan.members.filter(({ name }) => foreign.includes(name));
   const own = plan.members.filter(({ name }) => !foreign.includes(name) && !stopped.includes(name));
   const servers = await Promise.all([

@@ -2,7 +2,6 @@ import { type LedgerLookup, readCertificates, readTextIfPresent } from '#pki';
 import { trustBundlePath } from '../../dir/rotation-stage.ts';
 import type { Session } from '../../dir/session.ts';
 import type { Credentials, Endpoint } from '../../members/client/handshake.ts';
-import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { isLoopback } from '../../plan/address.ts';
 import { type Member, type Plan, peerEndpoint } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
@@ -99,7 +98,7 @@ async function targetOf(
   const subjects = plan === undefined ? [] : await plannedVerifyTargets(plan, dir);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
-  const hasAddress = plan !== undefined && runtimeFor(plan).layout.sharesAddresses;
+  const hasAddress = plan?.cluster.run === 'local';
   for (const member of plan?.members ?? []) {
     const use = isOf(member, endpoint);
     const subject = subjects.find((each) => each.use === use && each.commonName === member.name);

@@ -5,6 +5,7 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import type { ReleaseOptions } from '../packaging/release.ts';
 import type { ChangeScope } from '../runtime/driver.ts';
+import { pendingUploads } from '../runtime/runtime.ts';
 import type { Workspace } from '../workspace.ts';
 import {
   blockedSteps,
@@ -40,7 +41,7 @@ export async function deliverChanges(
   if ((await runtime.driver.manager(dir)) === 'user') return undefined;
   const scopes = new Set(allowed);
   const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
-  const lacking = (await runtime.driver.pendingChanges(dir))
+  const lacking = (await pendingUploads(workspace))
     .filter(({ scope }) => scope === 'certificates')
     .map(({ member }) => member);
   const failed = rollout.facts.filter(({ member, failure }) => failure !== undefined && lacking.includes(member.name));

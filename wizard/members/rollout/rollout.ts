@@ -6,6 +6,7 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { beginWork } from '../../util/errors/work.ts';
 import type { VersionComparison } from '../engine/version-comparison.ts';
 import type { ChangeScope, MemberFacts, MinorChange, RolloutDriver, RolloutRequest } from '../runtime/driver.ts';
+import { openRollout } from '../runtime/runtimes.ts';
 import { withSshPool } from '../runtime/ssh/ssh-pool.ts';
 import type { Workspace } from '../workspace.ts';
 import { deferredLines } from './describe.ts';
@@ -90,9 +91,9 @@ async function planAndExecute(
   request: RolloutRequest,
   options: RolloutOptions,
 ): Promise<PlannedRollout> {
-  const { plan, runtime } = workspace;
+  const { plan } = workspace;
   const { scopes, isDeployment = false } = request;
-  const driver = options.driver ?? (await runtime.driver.openRollout(workspace, request));
+  const driver = options.driver ?? (await openRollout(workspace, request));
   const facts = await driver.inspect();
   const requested: DesiredState = {
     members: facts.map(({ member, wantedRelease, hasRestoredData = false }) => ({

@@ -4,6 +4,7 @@ import type { RespondingMember } from '../client/survey.ts';
 import { compareVersions, type VersionComparison } from '../engine/version-comparison.ts';
 import type { MemberFacts, RolloutRequest, RolloutStep } from '../runtime/driver.ts';
 import { gatherVersions } from '../runtime/member-versions.ts';
+import { canStartMembers } from '../runtime/runtime.ts';
 import type { Workspace } from '../workspace.ts';
 
 /** Compares the versions that the members have after the rollout's uploads. Undefined if it may change no version. */
@@ -18,7 +19,9 @@ export async function compareRolloutVersions(
   if (facts.some(({ hasRestoredData, host }) => hasRestoredData || host?.isForeign)) return undefined;
   const reached = facts.filter(({ host }) => host !== undefined);
   const members = reached.map(({ member }) => member);
-  const present = await runtime.driver.readInstalledVersions?.(workspace, members);
+  const present = canStartMembers(runtime.driver)
+    ? await runtime.driver.readInstalledVersions(workspace, members)
+    : undefined;
   const next = reached.map(({ member: { name }, host, wantedRelease }) => {
     const { installed, stored } = present?.get(name) ?? {};
     // `host.release` follows the plan's `etcdPath`, which the installed unit may not have yet.

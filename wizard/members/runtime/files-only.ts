@@ -9,10 +9,10 @@ import { command } from '../../util/errors/hints.ts';
 import { engineFor } from '../engine/engines.ts';
 import type { HostLayout } from './host-layout.ts';
 import { hostUpkeepSettings } from './host-upkeep.ts';
+import { sshRuntime } from './hosts/runtime.ts';
 import { installerHint } from './installer-hints.ts';
-import type { MemberDriver, Runtime, RuntimeTexts } from './runtime.ts';
+import type { FilesOnlyMembers, Runtime, RuntimeTexts } from './runtime.ts';
 import type { RuntimeFile } from './runtime-file.ts';
-import { unmanagedRuntime } from './unmanaged.ts';
 
 function guideFile(plan: Plan, layout: HostLayout): RuntimeFile {
   const { cluster, members, portal, upkeep } = plan;
@@ -47,36 +47,24 @@ function textsOf(texts: RuntimeTexts): RuntimeTexts {
 }
 
 /**
- * Wraps the SSH driver so that only `quorate deploy` logs in to the hosts, even if it has installed them before. All
- * other commands treat the members as unmanaged.
+ * Creates the runtime for a plan with `filesOnly`. Only `quorate deploy` logs in to the hosts, even if it has installed
+ * them before. All other commands treat the members as unmanaged.
  */
-function driverOf(plan: Plan, driver: MemberDriver, hint: string): MemberDriver {
-  const { openRollout, startedMembers, forgetMembers } = driver;
-  const { requireOwnMembers, foreignMembers } = driver;
-  return {
-    ...unmanagedRuntime(plan, hint).driver,
-    guard: (options, run) => (options.hosts === 'deploy' ? driver.guard(options, run) : run()),
-    checkNewCluster: async (session) => driver.checkNewCluster?.(session),
-    openRollout,
-    startedMembers,
-    forgetMembers,
-    requireOwnMembers,
-    foreignMembers,
-    // No instructions are needed: verifying the revocation already names the members that lack the list.
-    describeCrlCopies: async () => [],
-  };
-}
-
-/**
- * Creates the runtime for a plan with `filesOnly`.
- * @param overSsh - The runtime that the same plan would have without `filesOnly`.
- */
-export function filesOnlyRuntime(plan: Plan, overSsh: Runtime): Runtime {
-  const layout = overSsh.layout.hostLayout();
+export function filesOnlyRuntime(plan: Plan, layout: HostLayout): Runtime<FilesOnlyMembers> {
+  const overSsh = sshRuntime(plan, layout);
+  const { guard, startedMembers, foreignMembers, forgetMembers } = overSsh.driver;
   const texts = textsOf(overSsh.texts);
   return {
     layout: { ...overSsh.layout, clusterFiles: () => [guideFile(plan, layout)] },
-    driver: driverOf(plan, overSsh.driver, texts.start),
+    driver: {
+      kind: 'files-only',
+      startHint: texts.start,
+      manager: async () => 'user',
+      startedMembers,
+      foreignMembers,
+      forgetMembers,
+      guard: (options, run) => (options.hosts === 'deploy' ? guard(options, run) : run()),
+    },
     texts,
   };
 }

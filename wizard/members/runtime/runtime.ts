@@ -4,9 +4,7 @@ import type { Session } from '../../dir/session.ts';
 import type { Member, Plan } from '../../plan/plan.ts';
 import type { NextStep } from '../../util/errors/hints.ts';
 import type { ReleaseOptions } from '../packaging/release.ts';
-import type { RolloutDriver, RolloutRequest } from './driver.ts';
 import type { HostDisks } from './host-disks.ts';
-import type { HostLayout } from './host-layout.ts';
 import type { InstalledVersions } from './member-versions.ts';
 import type { RuntimeFile } from './runtime-file.ts';
 
@@ -83,12 +81,8 @@ export interface StartInstructions {
 export interface RuntimeTexts {
   /** The command that starts all members: `quorate deploy`. */
   readonly start: string;
-  /** The command that updates members after DIR was moved; undefined if `quorate apply` is enough. */
-  readonly afterMove: string | undefined;
   /** The command that starts the members on restored data. */
   readonly startRestored: string;
-  /** For members in a Kubernetes cluster: kubectl with their context and namespace. */
-  readonly kubectl?: string;
   /** What an alert suggests for a member that is down. */
   restartMember(): string;
   /** How the user restarts a member that Quorate does not manage. */
@@ -122,10 +116,6 @@ export interface RuntimeTexts {
 
 /** The files and addresses that follow from the plan. Pure. */
 export interface MemberLayout {
-  /** Whether the members run on the hosts of a Kubernetes control plane. */
-  readonly servesKubernetes: boolean;
-  /** Whether this machine has the members' addresses, and so can present their peer certificates. */
-  readonly sharesAddresses: boolean;
   /** The machines that have members or DIR, for monitoring. */
   readonly machines: readonly string[];
   /** Whether DIR has the members' certificates and settings. It does not if another tool runs them. */
@@ -135,11 +125,7 @@ export interface MemberLayout {
    */
   readonly kubeadmPki?: string;
   /** Returns the generated files that belong to the whole cluster rather than to one member. */
-  clusterFiles?(): readonly RuntimeFile[];
-  /** Proposes the next member to add, if the plan determines its address. The name is absent if any name will do. */
-  nextMember?(): { readonly name?: string; readonly address: string };
-  /** Further names at which clients reach a member. */
-  otherNames?(member: Member): readonly string[];
+  clusterFiles(): readonly RuntimeFile[];
   /** The member's ETCD_* variables, which both engines read. */
   settings(member: Member, dir: string): Variables;
   /** The member's generated files: its settings file, units or manifest. */
@@ -148,11 +134,6 @@ export interface MemberLayout {
   dataFolders(): readonly string[];
   /** The member's copy of the revocation list, relative to DIR. */
   crlPath(member: string): string;
-  /**
-   * Returns the names and paths on the members' hosts.
-   * @throws {@link WizardError} `usage` if the members do not run on hosts.
-   */
-  hostLayout(): HostLayout;
 }
 
 /**
@@ -164,115 +145,39 @@ export interface MemberLayout {
  */
 export type Manager = 'local' | 'ssh' | 'adopted-local' | 'user';
 
-/** Observes and changes the members. */
-export interface MemberDriver {
-  /** Fails if a new DIR's files would replace those of an installed cluster. Called before the DIR is written. */
-  requireNoOtherInstallation?(dir: string): Promise<unknown>;
-  /**
-   * Rejects settings that would have no effect. Absent if only a host can determine that.
-   * @throws {@link WizardError} `plan-refused` if there is such a setting.
-   */
-  checkSettings?(dir: string): Promise<void>;
-  /**
-   * Refuses a new cluster on an etcd that does not enforce permissions. Absent if only a host knows the version.
-   * @throws {@link WizardError} `plan-refused`
-   */
-  checkNewCluster?(session: Session): Promise<void>;
-  /** How Quorate can start members: as processes on this machine, over SSH, or not at all. */
-  readonly control: 'processes' | 'ssh' | 'none';
-  /** Whether members can be restarted with a new CA even if no client can connect to them. */
-  readonly restartsBlindly: boolean;
-  /** Packs the members' certificates in DIR into the file that is delivered to them. */
-  updateBundle?(dir: string): Promise<void>;
-  /** Fails with `not-local` unless the members run on this machine. */
-  requireLocal(): void;
-  /**
-   * Fails with a usage error if another tool runs the members.
-   * @param action - Completes the message "Quorate can't …", such as `replace their CA`.
-   */
-  requireOwnMembers(action: string): void;
+/** What every run mode can say about its members. */
+interface Members {
+  manager(dir: string): Promise<Manager>;
+  /** The members of the plan that DIR knows to have run. */
+  startedMembers(dir: string): Promise<readonly string[]>;
+  /** The adopted members that have not been taken over yet. */
+  foreignMembers(dir: string): Promise<readonly string[]>;
   /**
    * Runs a command that can change the cluster, unless DIR is an outdated copy.
    * @throws {@link WizardError} `stale-dir` if DIR is outdated, or `host-unfit` if the hosts trust another CA.
    */
   guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
-  manager(dir: string): Promise<Manager>;
-  pendingChanges(dir: string): Promise<readonly PendingChange[]>;
-  /** Whether a member runs with other settings than the plan's. Only for local members. */
-  runsOtherSettings?(dir: string): Promise<boolean>;
-  /** Starts the process that ends grants on etcd, unless it runs. Only for local members that Quorate has started. */
-  startEndDateProcess?(dir: string): Promise<void>;
-  /** Asks for confirmation to change these members now, unless the command implies it. */
-  confirmChange(session: Pick<Session, 'confirm'>, members: readonly string[]): Promise<boolean>;
-  /** Says where the user has to copy a new revocation list. */
-  describeCrlCopies(dir: string, members: readonly string[]): Promise<readonly string[]>;
-  openRollout(session: Session, request: RolloutRequest): Promise<RolloutDriver>;
-  /** Opens the hosts that keep the shared copy of DIR. Absent if the members have no hosts that Quorate reaches. */
-  openSharedHosts?(session: Session): Promise<SharedHosts>;
-  /**
-   * Stores a copy of a shared DIR on those hosts, if they accept it. Call it before a write to the store that depends on
-   * what DIR has recorded. Rollouts store the copy themselves.
-   */
-  storeCopyAhead?(session: Pick<Session, 'dir' | 'signal'>): Promise<void>;
-  /** Gives access to the hosts' backups and free space. Undefined unless Quorate has installed the members over SSH. */
-  openHostDisks?(session: Session): Promise<HostDisks | undefined>;
-  /** The last lines of a member's log. Absent if something else starts the members. */
-  readLog?(session: Session, member: Member, lines: number): Promise<string>;
-  /** Finds which of these members stay down because their data is gone. Skips hosts whose login would prompt. */
-  findLostData?(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
-  /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */
-  findEtcdPackages?(session: Session, members: readonly Member[]): Promise<readonly Member[]>;
-  /**
-   * Reads which etcd these members start with next. Skips hosts whose login would prompt. Absent if Quorate does not
-   * start the members.
-   */
-  readInstalledVersions?(session: Session, members: readonly Member[]): Promise<InstalledVersions>;
-  /** The members that are known to have no process, without contacting any member or host. */
-  stoppedMembers(dir: string): Promise<readonly string[]>;
-  /** The members of the plan that DIR knows to have run. */
-  startedMembers(dir: string): Promise<readonly string[]>;
-  /** Forgets that members of these names have run, before the names are used again. */
-  forgetMembers(dir: string, names: readonly string[]): Promise<void>;
-  /** The adopted members that have not been taken over yet. */
-  foreignMembers(dir: string): Promise<readonly string[]>;
-  /** Why these members do not respond, as far as this machine can tell. */
-  diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
+}
+
+/** Members that Quorate can start. */
+interface StartableMembers extends Members {
   /**
    * Checks a member's host and ports before it is added.
    * @throws {@link WizardError} `port-in-use`, `host-failed` or `host-unfit` if the member can't run there.
    */
   prepareMember(session: Session, member: Member, release: ReleaseOptions): Promise<void>;
-  /**
-   * Stops a member that has left the cluster, if this driver runs its process directly.
-   * @returns The path to which its data was moved, if any.
-   */
-  stopRemoved(session: Session, member: string): Promise<string | undefined>;
-  /** Uninstalls a member that has left the cluster. Its data is kept. */
-  uninstall(session: Session, member: Member): Promise<void>;
-  /** Present if `snapshot restore` can write to the members' data folders directly. */
-  readonly inPlace?: InPlaceRestore;
-
-  /** The `cluster.instance` that was deployed; empty for none. */
-  deployedInstance?(dir: string): Promise<string | undefined>;
-  /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */
-  releases?(dir: string): Promise<ReadonlyMap<string, string>>;
-  /** Why a member that is known to be stopped has no process, if there is no fault. */
-  stopReason?(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
+  /** Forgets that members of these names have run, before the names are used again. */
+  forgetMembers(dir: string, names: readonly string[]): Promise<void>;
+  /** The last lines of a member's log. */
+  readLog(session: Session, member: Member, lines: number): Promise<string>;
+  /** Reads which etcd these members start with next. Skips hosts whose login would prompt. */
+  readInstalledVersions(session: Session, members: readonly Member[]): Promise<InstalledVersions>;
 }
-
-/** The fields of `cluster` in the plan that can't be changed once it has started. */
-export type ClusterIdentity = Readonly<Partial<Record<'name' | 'engine' | 'run' | 'instance', string | undefined>>>;
 
 export type StopReason = 'not-started' | 'stopped' | 'machine-restarted' | 'killed';
 
-/** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
-export interface Runtime {
-  readonly layout: MemberLayout;
-  readonly driver: MemberDriver;
-  readonly texts: RuntimeTexts;
-}
-
-export interface InPlaceRestore {
+/** The data folders of members on this machine. */
+export interface LocalData {
   folder(member: Member, dir: string): string;
   hasData(dir: string): Promise<boolean>;
   memberHasData(member: Member, dir: string): Promise<boolean>;
@@ -282,4 +187,113 @@ export interface InPlaceRestore {
    * Records the plan's addresses for the members, because a restored cluster uses those instead of its previous ones.
    */
   recordAddresses(dir: string): Promise<void>;
+}
+
+/** Processes on this machine. */
+export interface LocalMembers extends StartableMembers {
+  readonly kind: 'local';
+  readonly data: LocalData;
+  /** The members that have no process. */
+  stoppedMembers(dir: string): Promise<readonly string[]>;
+  /** Why a stopped member has no process, if there is no fault. */
+  stopReason(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
+  /** Why these members do not respond. */
+  diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
+  /**
+   * Rejects settings that would have no effect with the installed engine.
+   * @throws {@link WizardError} `plan-refused` if there is such a setting.
+   */
+  checkSettings(dir: string): Promise<void>;
+  /** Whether a member runs with other settings than the plan's. */
+  runsOtherSettings(dir: string): Promise<boolean>;
+  /** Starts the process that ends grants on etcd, unless it runs, or the members' previous owner still runs them. */
+  startEndDateProcess(dir: string): Promise<void>;
+  /**
+   * Stops a member that has left the cluster.
+   * @returns The path to which its data was moved, if any.
+   */
+  stopRemoved(session: Session, member: string): Promise<string | undefined>;
+}
+
+/** Units or static pods on hosts that Quorate logs in to. */
+export interface SshMembers extends StartableMembers {
+  readonly kind: 'ssh';
+  pendingChanges(dir: string): Promise<readonly PendingChange[]>;
+  /** The `cluster.instance` that was deployed; empty for none. */
+  deployedInstance(dir: string): Promise<string | undefined>;
+  /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */
+  releases(dir: string): Promise<ReadonlyMap<string, string>>;
+  /** Finds which of these members stay down because their data is gone. Skips hosts whose login would prompt. */
+  findLostData(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
+  /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */
+  findEtcdPackages(session: Session, members: readonly Member[]): Promise<readonly Member[]>;
+  /** Gives access to the hosts' backups and free space. Undefined until Quorate has installed the members. */
+  openHostDisks(session: Session): Promise<HostDisks | undefined>;
+  /** Opens the hosts that keep the shared copy of DIR. */
+  openSharedHosts(session: Session): Promise<SharedHosts>;
+  /**
+   * Stores a copy of a shared DIR on those hosts, if they accept it. Call it before a write to the store that depends on
+   * what DIR has recorded. Rollouts store the copy themselves.
+   */
+  storeCopyAhead(session: Pick<Session, 'dir' | 'signal'>): Promise<void>;
+  /** Uninstalls a member that has left the cluster. Its data is kept. */
+  uninstall(session: Session, member: Member): Promise<void>;
+}
+
+/** Members that the user or another tool starts. */
+interface UnmanagedMembers extends Members {
+  /** The hint of a command that refuses to start them. */
+  readonly startHint: string;
+}
+
+/** Units or static pods whose files the user copies. Only `quorate deploy` logs in to their hosts. */
+export interface FilesOnlyMembers extends UnmanagedMembers, Pick<StartableMembers, 'forgetMembers'> {
+  readonly kind: 'files-only';
+}
+
+/** The pods of a StatefulSet. */
+export interface StatefulSetMembers extends UnmanagedMembers {
+  readonly kind: 'statefulset';
+  /** Fails if Kubernetes has a Secret that DIR's would wrongly replace. */
+  requireOwnSecret(dir: string): Promise<unknown>;
+  /** Packs the members' certificates in DIR into the Secret's manifest. */
+  updateSecret(dir: string): Promise<void>;
+  /** Finds which of these members have a pod that is not running. */
+  findPodFaults(silent: readonly Member[]): Promise<readonly MemberFault[]>;
+}
+
+/** Members that kubeadm, k3s, Ansible or another tool runs. */
+export interface ExternalMembers extends UnmanagedMembers {
+  readonly kind: 'external';
+}
+
+/** Observes and changes the members. For anything beyond {@link Members}, a caller tests `kind`. */
+export type MemberDriver = LocalMembers | SshMembers | FilesOnlyMembers | StatefulSetMembers | ExternalMembers;
+
+/** Where and how the members of a plan run. All paths named `dir` are DIR, absolute. */
+export interface Runtime<Driver extends MemberDriver = MemberDriver> {
+  readonly layout: MemberLayout;
+  readonly driver: Driver;
+  readonly texts: RuntimeTexts;
+}
+
+export const canStartMembers = (driver: MemberDriver): driver is LocalMembers | SshMembers =>
+  driver.kind === 'local' || driver.kind === 'ssh';
+
+interface Site {
+  readonly dir: string;
+  readonly runtime: Runtime;
+}
+
+/** The members that are known to have no process, without contacting any member or host. */
+export const stoppedMembers = async ({ dir, runtime: { driver } }: Site): Promise<readonly string[]> =>
+  driver.kind === 'local' ? driver.stoppedMembers(dir) : [];
+
+/** The changes in DIR that Quorate has yet to upload over SSH. */
+export const pendingUploads = async ({ dir, runtime: { driver } }: Site): Promise<readonly PendingChange[]> =>
+  driver.kind === 'ssh' ? driver.pendingChanges(dir) : [];
+
+/** Rejects settings that would have no effect, if this machine has the engine. On hosts, a rollout checks them. */
+export async function checkSettings({ dir, runtime: { driver } }: Site): Promise<void> {
+  if (driver.kind === 'local') await driver.checkSettings(dir);
 }

@@ -9,17 +9,14 @@ import { engineFor } from '../engine/engines.ts';
 import { podRestartStep } from './hints.ts';
 import { staticPodSteps } from './host-contents.ts';
 import { commonLayout, type HostLayout, imageVersion, listensOnLowPort } from './host-layout.ts';
-import { hostRuntime } from './hosts/runtime.ts';
 import { memberSettings } from './member-settings.ts';
-import { checkNewPods } from './new-pods.ts';
 import { podImage } from './planned-release.ts';
-import type { Runtime } from './runtime.ts';
 import type { RuntimeFile } from './runtime-file.ts';
 
 const manifestFolder = '/etc/kubernetes/manifests';
 
 /** Members as static pods, which the kubelet runs without an API server. */
-export function staticPodRuntime(plan: Plan): Runtime {
+export function staticPodLayout(plan: Plan): HostLayout {
   const engine = engineFor(plan);
   const common = commonLayout(plan);
   const { service, prefix, etc, suffix } = common;
@@ -82,6 +79,5 @@ export function staticPodRuntime(plan: Plan): Runtime {
     manualRestart: (member) => podRestartStep(member, manifestPath(member)),
     startedText: ({ name }) => `the kubelet starts ${name}`,
   };
-  const runtime = hostRuntime(plan, layout, { servesKubernetes: true });
-  return { ...runtime, driver: { ...runtime.driver, checkNewCluster: (session) => checkNewPods(plan, session) } };
+  return layout;
 }

@@ -18,10 +18,8 @@ import { systemdSteps } from './host-contents.ts';
 import { commonLayout, type HostLayout, listensOnLowPort, startChecksFile, unitFolder } from './host-layout.ts';
 import { accessJob, deployLockPath, exporterFolder, hostUpkeepSettings, jobVariable } from './host-upkeep.ts';
 import { minSystemdVersion } from './hosts/run-requirements.ts';
-import { hostRuntime } from './hosts/runtime.ts';
 import { memberSettings, settingsFile } from './member-settings.ts';
 import { hostRelease } from './planned-release.ts';
-import type { Runtime } from './runtime.ts';
 import type { RuntimeFile } from './runtime-file.ts';
 
 const minStartSeconds = 60;
@@ -54,7 +52,7 @@ function upkeepSandbox(plan: Plan) {
 }
 
 /** Members as systemd units. */
-export function systemdRuntime(plan: Plan): Runtime {
+export function systemdLayout(plan: Plan): HostLayout {
   const engine = engineFor(plan);
   const common = commonLayout(plan);
   const { service, prefix, etc, suffix } = common;
@@ -177,5 +175,5 @@ export function systemdRuntime(plan: Plan): Runtime {
     }),
     startedText: () => `${service} runs: journalctl --unit=${service} shows its log`,
   };
-  return hostRuntime(plan, layout, { servesKubernetes: false });
+  return layout;
 }

@@ -142,9 +142,9 @@ function needsRoot(): WizardError {
 /**
  * Refuses to enable auth if the store would then reject the Kubernetes API server, because the plan has no user for it.
  */
-export async function checkApiServerUser(client: EtcdClient, { plan, signal, runtime }: Workspace): Promise<void> {
+export async function checkApiServerUser(client: EtcdClient, { plan, signal }: Workspace): Promise<void> {
   if (hasApiServerUser(plan) || (await client.auth.status({ signal })).enabled) return;
-  if (!runtime.layout.servesKubernetes && !(await servesKubernetes(client, signal))) return;
+  if (plan.cluster.run !== 'static-pod' && !(await servesKubernetes(client, signal))) return;
   const what = `the plan has no user ${apiServerUser} with the role root: with auth enabled, the store would reject the Kubernetes API server`;
   const hint = `${command('kubeadm')} adds it; or use --yes if no API server uses this store`;
   throw new WizardError('answer-refused', what, { hint });

@@ -6,6 +6,7 @@ import type { ObservedState } from '../../members/rollout/model.ts';
 import { observeCluster } from '../../members/rollout/observe.ts';
 import { canStop, hasQuorum } from '../../members/rollout/quorum.ts';
 import { stopMembers } from '../../members/runtime/local/member-process.ts';
+import { stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -17,10 +18,10 @@ import { describeQuorumNeed } from '../members/restart.ts';
  * be busy or in an election.
  */
 async function observeServing(workspace: Workspace): Promise<ObservedState> {
-  const { plan, dir, runtime } = workspace;
+  const { plan } = workspace;
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   if (hasQuorum(observed)) return observed;
-  const stopped = await runtime.driver.stoppedMembers(dir);
+  const stopped = await stoppedMembers(workspace);
   return observed.map((each) => ({ ...each, isServing: !stopped.includes(each.name) }));
 }
 

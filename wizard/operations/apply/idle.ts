@@ -3,6 +3,7 @@
 import { readRecord } from '../../dir/applied-plan.ts';
 import { requireLocalPids } from '../../dir/pid-files.ts';
 import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.ts';
+import { openRollout } from '../../members/runtime/runtimes.ts';
 import { findWrittenInstallers } from '../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
@@ -18,9 +19,9 @@ import { findLosers, findNarrowedRoles } from './withdrawals.ts';
 
 /** A host that does not respond may have a running member. */
 async function areHostsStopped(workspace: Workspace): Promise<boolean> {
-  const { plan, runtime } = workspace;
+  const { plan } = workspace;
   try {
-    const driver = await runtime.driver.openRollout(workspace, { members: plan.members, scopes: new Set() });
+    const driver = await openRollout(workspace, { members: plan.members, scopes: new Set() });
     return (await driver.inspect()).every(({ host }) => host?.isRunning === false);
   } catch (error) {
     if (error instanceof WizardError && error.code === 'host-failed') return false;

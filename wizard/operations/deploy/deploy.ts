@@ -25,6 +25,7 @@ import { advanceLineage } from '../../members/runtime/hosts/lineage.ts';
 import { type UninstallPrompts, uninstallMembers } from '../../members/runtime/hosts/remove.ts';
 import { findDropIns } from '../../members/runtime/hosts/tree.ts';
 import { releaseCallbacks } from '../../members/runtime/planned-release.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
 import { recordInstaller } from '../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -148,7 +149,7 @@ export function removeFromHosts(
   members: readonly Member[],
   consent: UninstallPrompts,
 ): Promise<boolean> {
-  const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
+  const context = { ...workspace, layout: hostLayoutFor(workspace.plan) };
   return withLock(workspace.dir, workspace, async () => {
     const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
     if (members.length === workspace.plan.members.length) {
@@ -183,7 +184,7 @@ export async function fetchInstallerReleases(
   workspace: Workspace,
   options: InstallerRelease,
 ): Promise<InstallerReleases> {
-  const layout = workspace.runtime.layout.hostLayout();
+  const layout = hostLayoutFor(workspace.plan);
   const wanted = options.architecture;
   const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
@@ -206,11 +207,11 @@ export async function writeInstallers(
   folder: string,
   options: InstallerRelease,
 ): Promise<readonly string[]> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir } = workspace;
   const adopted = await adoptedMembers(dir);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
-  const layout = runtime.layout.hostLayout();
+  const layout = hostLayoutFor(plan);
   const { release, toolsRelease } = await fetchInstallerReleases(workspace, options);
   const architecture = release?.architecture ?? toolsRelease?.architecture;
   if (architecture !== undefined)

@@ -4,6 +4,7 @@ import { withSay } from '../../dir/session.ts';
 import type { ReleaseOptions } from '../../members/packaging/release.ts';
 import { Host } from '../../members/runtime/hosts/host.ts';
 import { preflightNewCluster } from '../../members/runtime/hosts/new-cluster.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { connectAllOrThrow } from '../../members/runtime/ssh/connect.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { Member } from '../../plan/plan.ts';
@@ -14,7 +15,7 @@ import type { Member } from '../../plan/plan.ts';
  */
 export const checkNewHosts = (workspace: Workspace, release: ReleaseOptions): Promise<void> =>
   preflightNewCluster(
-    { ...workspace, report: withSay(workspace.report, () => {}), layout: workspace.runtime.layout.hostLayout() },
+    { ...workspace, report: withSay(workspace.report, () => {}), layout: hostLayoutFor(workspace.plan) },
     release,
   );
 
@@ -23,7 +24,7 @@ export const checkNewHosts = (workspace: Workspace, release: ReleaseOptions): Pr
  * @throws {@link WizardError} `host-failed` if the host can't be reached or the portal does not start.
  */
 export async function startPortalUnit(workspace: Workspace, member: Member): Promise<void> {
-  const host = new Host({ ...workspace, layout: workspace.runtime.layout.hostLayout() }, member);
+  const host = new Host({ ...workspace, layout: hostLayoutFor(workspace.plan) }, member);
   await connectAllOrThrow([host], workspace.signal);
   await host.run('start_portal');
   await host.run('await_portal');

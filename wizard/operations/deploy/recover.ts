@@ -12,12 +12,13 @@ import { addDeployedMembers } from '../../members/runtime/hosts/deployed.ts';
 import { recordGeneration } from '../../members/runtime/hosts/generations.ts';
 import { type IdentifiedHost, identifyHosts } from '../../members/runtime/hosts/identify.ts';
 import { inheritGenerations } from '../../members/runtime/hosts/lineage.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { supersedeHostDirCopies } from '../sharing/share.ts';
 
-const hostContext = (workspace: Workspace) => ({ ...workspace, layout: workspace.runtime.layout.hostLayout() });
+const hostContext = (workspace: Workspace) => ({ ...workspace, layout: hostLayoutFor(workspace.plan) });
 
 const identify = (workspace: Workspace) => identifyHosts(hostContext(workspace), true);
 

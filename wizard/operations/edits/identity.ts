@@ -1,10 +1,12 @@
 // The fields that a cluster keeps from its first start. `plan` compares them with what it observes, and `plan --base`
 // with the earlier plan.
 
-import type { ClusterIdentity } from '../../members/runtime/runtime.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { command } from '../../util/errors/hints.ts';
 import { type Change, refusedChange } from './change.ts';
+
+/** The fields of `cluster` in the plan that can't be changed once it has started. */
+export type ClusterIdentity = Readonly<Partial<Record<'name' | 'engine' | 'run' | 'instance', string | undefined>>>;
 
 const identityFields = ['name', 'engine', 'run', 'instance'] as const;
 

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { listSubfolders } from '#pki';
 import { membersFolder } from '../../dir/layout.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
-import type { ClusterIdentity } from '../../members/runtime/runtime.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
@@ -18,7 +17,7 @@ import { findMemberDifferences, unplannedMembersHint } from '../member-state/unp
 import { findAccountChange } from './account.ts';
 import type { Change } from './change.ts';
 import { refusedChange } from './change.ts';
-import { refuseIdentityChanges } from './identity.ts';
+import { type ClusterIdentity, refuseIdentityChanges } from './identity.ts';
 import { findUnpreparedMoves } from './moves.ts';
 import { withWrittenIdentity } from './written-identity.ts';
 
@@ -32,13 +31,14 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   if (applied === undefined) return {};
   const { name, engine, run } = applied.cluster;
   const { driver, layout } = runtimeFor(applied);
-  const identity = { name, engine, run, instance: await driver.deployedInstance?.(dir) };
+  const instance = driver.kind === 'ssh' ? await driver.deployedInstance(dir) : undefined;
+  const identity = { name, engine, run, instance };
   if (refuseIdentityChanges(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
   // Members that Quorate has not started may pass to another tool, or from one.
   if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
   if ((await driver.foreignMembers(dir)).length > 0) return {};
   if ((await observeLiveMembers(openWorkspace(workspace, applied))).serving.length > 0) return identity;
-  return (await driver.inPlace?.hasData(dir)) ? { name } : {};
+  return driver.kind === 'local' && (await driver.data.hasData(dir)) ? { name } : {};
 }
 
 export const findIdentityChanges = async (workspace: Workspace): Promise<readonly Change[]> =>

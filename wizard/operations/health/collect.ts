@@ -102,7 +102,7 @@ export async function collectClusterStatus(
       readVersions(responding, dir, signal),
       compareWithPlan(workspace, responding, list),
     ]);
-    const releases = await runtime.driver.releases?.(dir);
+    const releases = runtime.driver.kind === 'ssh' ? await runtime.driver.releases(dir) : undefined;
     const entries = await inventory;
     const members = (await withFaults(workspace, compared)).map((member) => {
       const release = releases?.get(member.name);

@@ -24,7 +24,7 @@ export interface FileDrift {
   readonly startedBeforeMove: boolean;
 }
 
-export async function observeFiles({ plan, dir, now, runtime }: Workspace): Promise<FileDrift> {
+export async function observeFiles({ plan, dir, now }: Workspace): Promise<FileDrift> {
   const steps = await computePendingSteps(plan, dir, now());
   const before = await filesBeforeDirMove(plan, dir);
   const isMoved = ({ artifact, action }: ApplyStep): boolean =>
@@ -32,7 +32,7 @@ export async function observeFiles({ plan, dir, now, runtime }: Workspace): Prom
   const useOldPath = await Promise.all(
     plan.members.map(async ({ name }) => (await readMemberPid(dir, name)) !== undefined && usesOldDirPath(dir, name)),
   );
-  const needsRestart = runtime.texts.afterMove !== undefined;
+  const needsRestart = plan.cluster.run === 'local';
   return {
     steps: steps.filter((step) => !isMoved(step)),
     move: before !== undefined && steps.some(isMoved) ? { from: before.dir, needsRestart } : undefined,

@@ -6,7 +6,9 @@ import { reasonOfFailure } from '../../access/probes/members.ts';
 import { alarmKinds } from '../../members/client/maintenance.ts';
 import { isLeader, isReachable, requestStatus } from '../../members/client/survey.ts';
 import { upCommandLine } from '../../members/runtime/hints.ts';
+import { type MemberFault, stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
+import type { Member } from '../../plan/plan.ts';
 import { compareMemberViews } from './agreement.ts';
 import type { MemberReport } from './report.ts';
 import { hasStatus, isServing, isWell } from './report.ts';
@@ -60,23 +62,38 @@ export async function reportMember(client: EtcdClient, member: MemberIdentity): 
   return 'error' in response ? { ...report, reason: reasonOfFailure(response.error) } : report;
 }
 
+async function findFaults(workspace: Workspace, reports: readonly MemberReport[]): Promise<readonly MemberFault[]> {
+  const { driver } = workspace.runtime;
+  const ill = reports.filter((report) => !isWell(report));
+  const planned = (some: readonly MemberReport[]): readonly Member[] =>
+    workspace.plan.members.filter(({ name }) => some.some((each) => each.name === name));
+  switch (driver.kind) {
+    case 'local':
+      return driver.diagnose(workspace.dir, planned(ill));
+    case 'ssh':
+      // Only check hosts that are up, because logging in to a host that is down would cost another timeout.
+      return driver.findLostData(workspace, planned(ill.filter(isRefused)));
+    case 'statefulset':
+      return driver.findPodFaults(planned(ill));
+    case 'files-only':
+    case 'external':
+      return [];
+  }
+}
+
 /** Adds a reason and a fix to each unhealthy member, based on its data, logs and pid file. */
 export async function withFaults(workspace: Workspace, members: readonly MemberReport[]): Promise<MemberReport[]> {
-  const { plan, dir, runtime } = workspace;
-  const stopped = await runtime.driver.stoppedMembers(dir);
-  const ill = plan.members.filter(({ name }) => members.some((each) => each.name === name && !isWell(each)));
-  // Only check hosts that are up, because logging in to a host that is down would cost another timeout.
-  const withHostUp = ill.filter(({ name }) => members.some((each) => each.name === name && isRefused(each)));
-  const lost = (await runtime.driver.findLostData?.(workspace, withHostUp)) ?? [];
-  const faults = new Map([...(await runtime.driver.diagnose(dir, ill)), ...lost].map((fault) => [fault.name, fault]));
+  const { driver } = workspace.runtime;
+  const stopped = await stoppedMembers(workspace);
+  const faults = new Map((await findFaults(workspace, members)).map((fault) => [fault.name, fault]));
   const explained = members.map(async (member): Promise<MemberReport> => {
     // The member's own error is more specific than a guess from its process and its log.
     if (member.state === 'error' && member.pid !== undefined) return member;
     const fault = faults.get(member.name);
     if (fault !== undefined)
       return { ...member, reason: fault.why, next: fault.next, ...(fault.command && { command: fault.command }) };
-    if (hasStatus(member) || !stopped.includes(member.name)) return member;
-    return { ...member, ...(await runtime.driver.stopReason?.(dir, member.name)), next: upCommandLine() };
+    if (driver.kind !== 'local' || hasStatus(member) || !stopped.includes(member.name)) return member;
+    return { ...member, ...(await driver.stopReason(workspace.dir, member.name)), next: upCommandLine() };
   });
   return Promise.all(explained);
 }

@@ -50,7 +50,7 @@ export function startPortalHint(plan: Plan, dir: string): Hint {
  */
 async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
   const { driver } = runtimeFor(plan);
-  const hasHosts = isFilesOnly(plan) || driver.control === 'ssh';
+  const hasHosts = isFilesOnly(plan) || driver.kind === 'ssh';
   return hasHosts && (await driver.foreignMembers(dir)).length === 0 && responds;
 }
 

@@ -13,10 +13,10 @@ import { LocalDriver } from '../../members/runtime/local/driver.ts';
 import { rememberMembers, wasMember } from '../../members/runtime/local/known-members.ts';
 import { lostAddressFault } from '../../members/runtime/local/lost-address.ts';
 import { finishInterruptedStops, type StartedMember, stopMembers } from '../../members/runtime/local/member-process.ts';
-import { checkNewLocalCluster } from '../../members/runtime/local/new-cluster.ts';
 import { waitUntilReady } from '../../members/runtime/local/ready.ts';
+import { checkNewLocalCluster } from '../../members/runtime/new-cluster.ts';
 import type { MemberFault } from '../../members/runtime/runtime.ts';
-import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { requireLocal } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { type Member, type Plan, quorumSize } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
@@ -53,7 +53,7 @@ const nameOf = ({ name }: StartedMember): string => name;
 export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
   const { plan, dir, now } = options;
-  runtimeFor(plan).driver.requireLocal();
+  requireLocal(plan);
   await checkNewLocalCluster(options, options.newCluster);
   await checkTlsFilesBeforeStart(plan, dir, now());
   // Without the lock, two runs could both find the members stopped and start them twice.

@@ -125,7 +125,7 @@ export async function withdrawBeforeStart(
   options: StartOptions = {},
 ): Promise<void> {
   const { plan, dir, runtime, report } = workspace;
-  if (runtime.driver.control !== 'processes') return;
+  if (runtime.driver.kind !== 'local') return;
   const pids = new Map(
     await requireLocalPids(
       dir,

@@ -3,6 +3,7 @@
 import { recordJoinedMembers, withJoinedMembers } from '../../dir/joined-members.ts';
 import { isReplacingData } from '../../dir/staged-data.ts';
 import { matchMembers } from '../../members/client/member-match.ts';
+import { canStartMembers } from '../../members/runtime/runtime.ts';
 import { hasMemberTree } from '../../members/runtime/written.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
@@ -20,10 +21,11 @@ import { observeLiveMembers } from './live.ts';
  */
 export async function findAddedMembers(workspace: Workspace, live?: LiveMembers): Promise<readonly Member[]> {
   const { plan, dir, runtime } = workspace;
+  const { driver } = runtime;
   // After a restore no member joins, because all members of the plan start the restored cluster together.
   if (!runtime.layout.hasMemberFiles || (await isReplacingData(dir))) return [];
-  const started = await runtime.driver.startedMembers(dir);
-  if (started.length === 0 && runtime.driver.control === 'processes') return [];
+  const started = await driver.startedMembers(dir);
+  if (started.length === 0 && driver.kind === 'local') return [];
   const members = await mapConcurrent(plan.members, async (member) => ({
     member,
     hasFiles: await hasMemberTree(dir, member.name),
@@ -36,7 +38,7 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
   const added = await mapConcurrent(candidates, async ({ member, hasFiles }) => {
     if (entries !== undefined) return entries.get(member.name)?.learner === false ? [] : [member];
     if (started.length === 0 || started.includes(member.name)) return [];
-    if ((await runtime.driver.inPlace?.memberHasData(member, dir)) === true) return [];
+    if (driver.kind === 'local' && (await driver.data.memberHasData(member, dir))) return [];
     return !hasFiles || member.joins === true ? [member] : [];
   });
   return added.flat();
@@ -49,23 +51,25 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
  */
 export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
   const { plan, dir, runtime } = workspace;
+  const { driver } = runtime;
   const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
-  const hasStarted = (await runtime.driver.startedMembers(dir)).length > 0;
+  const hasStarted = (await driver.startedMembers(dir)).length > 0;
   // This shortcut saves most commands from querying the members.
   if (!hasStarted && new Set(trees).size === 1) return plan;
   const added = await findAddedMembers(workspace);
   const undecided = plan.members
     .filter(({ joins }, at) => trees[at] === false && joins !== true)
     .map(({ name }) => name);
-  if (!hasStarted && added.length === 0 && undecided.length > 0 && runtime.driver.control !== 'processes')
+  if (!hasStarted && added.length === 0 && undecided.length > 0 && driver.kind !== 'local')
     workspace.report.warn(
       `if the cluster exists already, add ${undecided.join(', ')} with ${command('member add NAME ADDRESS')}: started from these files, new members form a separate cluster`,
     );
   const withoutFiles = added.filter((member) => trees[plan.members.indexOf(member)] === false);
-  await runtime.driver.forgetMembers(
-    dir,
-    withoutFiles.map(({ name }) => name),
-  );
+  if (canStartMembers(driver) || driver.kind === 'files-only')
+    await driver.forgetMembers(
+      dir,
+      withoutFiles.map(({ name }) => name),
+    );
   const unmarked = added.filter(({ joins }) => joins !== true).map(({ name }) => name);
   if (unmarked.length === 0) return plan;
   await recordJoinedMembers(dir, unmarked);

@@ -32,7 +32,7 @@ const startTimeErrorSeconds = 1;
 function startFilesOf({ plan, dir, runtime: { layout } }: Workspace, member: Member): readonly RuntimeFile[] {
   const names = [memberFiles.environment, `${serviceName(plan.cluster)}.service`];
   const own = layout.files(member, dir).filter(({ path }) => names.includes(basename(path)) || path.endsWith('.yaml'));
-  const shared = layout.clusterFiles?.().filter(({ path }) => dirname(path) === manifestFolder) ?? [];
+  const shared = layout.clusterFiles().filter(({ path }) => dirname(path) === manifestFolder);
   return [...own, ...shared];
 }
 

@@ -1,6 +1,7 @@
 import type { RespondingMember } from '../../members/client/survey.ts';
 import { compareVersions, type VersionComparison } from '../../members/engine/version-comparison.ts';
 import { gatherVersions, type InstalledVersions } from '../../members/runtime/member-versions.ts';
+import { canStartMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 
 /** A report does not wait longer for logins, because a firewall may drop them. */
@@ -12,12 +13,14 @@ async function readInstalled(
   responding: readonly RespondingMember[],
 ): Promise<InstalledVersions | undefined> {
   const { plan, dir, runtime } = workspace;
-  const manager = await runtime.driver.manager(dir);
+  const { driver } = runtime;
+  if (!canStartMembers(driver)) return undefined;
+  const manager = await driver.manager(dir);
   if (plan.cluster.engine !== 'etcd' || (manager !== 'local' && manager !== 'ssh')) return undefined;
   const late = AbortSignal.timeout(loginTimeoutMs);
   const session = { ...workspace, signal: AbortSignal.any([workspace.signal, late]) };
   const members = plan.members.filter(({ name }) => responding.some(({ member }) => member.name === name));
-  return runtime.driver.readInstalledVersions?.(session, members).catch((error: unknown) => {
+  return driver.readInstalledVersions(session, members).catch((error: unknown) => {
     if (!late.aborted) throw error;
     return undefined;
   });

@@ -8,6 +8,7 @@ import { canRestart, hasQuorum } from '../../members/rollout/quorum.ts';
 import { type PlannedRollout, rollOut, startsMember } from '../../members/rollout/rollout.ts';
 import type { ChangeScope, MinorChange } from '../../members/runtime/driver.ts';
 import { votersForRestart } from '../../members/runtime/restart-quorum.ts';
+import { stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { type Member, quorumSize } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -82,8 +83,9 @@ function announcePause({ plan, report }: Workspace, observed: ObservedState): vo
  * Refuses a restart if too many members would stay stopped for a quorum. The restarted members would wait for them
  * until they time out.
  */
-async function requireRunningMajority({ plan, dir, runtime }: Workspace, members: readonly Member[]): Promise<void> {
-  const stopped = await runtime.driver.stoppedMembers(dir);
+async function requireRunningMajority(workspace: Workspace, members: readonly Member[]): Promise<void> {
+  const { plan, dir } = workspace;
+  const stopped = await stoppedMembers(workspace);
   const leftStopped = stopped.filter((name) => !members.some((member) => member.name === name));
   const { length: size } = plan.members;
   // A killed restart of the only member leaves it stopped, and is finished by this one.

@@ -20,6 +20,7 @@ import { parseOwnPlan } from '../../dir/plan-store.ts';
 import { replaceRecord } from '../../dir/record-write.ts';
 import { findOutdatedPlan } from '../../dir/revisions.ts';
 import { lastDirCopySection } from '../../members/packaging/dir-contents.ts';
+import { pendingUploads } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
@@ -49,8 +50,8 @@ async function filesDiffer(workspace: Workspace): Promise<boolean> {
   const moved = await filesBeforeDirMove(plan, dir);
   const steps = await computePendingSteps(plan, dir, now());
   if (steps.some((step) => showsEdit(step) && moved?.paths.has(step.artifact.path) !== true)) return true;
-  if ((await runtime.driver.pendingChanges(dir)).some(({ scope }) => scope === 'settings')) return true;
-  return moved === undefined && (await runtime.driver.runsOtherSettings?.(dir)) === true;
+  if ((await pendingUploads(workspace)).some(({ scope }) => scope === 'settings')) return true;
+  return moved === undefined && runtime.driver.kind === 'local' && runtime.driver.runsOtherSettings(dir);
 }
 
 /** The users and roles that the store had when it was last read. */

@@ -4,6 +4,7 @@ import { isPortalRunning } from '../../access/records/synchronize.ts';
 import { withLock } from '../../dir/lock.ts';
 import type { Session } from '../../dir/session.ts';
 import { rolloutLines } from '../../members/rollout/describe.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { PortalSettings } from '../../plan/plan.ts';
 import { portalUrl } from '../../plan/plan.ts';
@@ -22,7 +23,7 @@ export async function startPortalOnHost(workspace: Workspace): Promise<void> {
   const { plan } = workspace;
   const member = plan.members.find(({ name }) => name === plan.portal?.member);
   if (member === undefined || plan.portal === undefined || (await isPortalRunning(plan, workspace))) return;
-  const layout = workspace.runtime.layout.hostLayout();
+  const layout = hostLayoutFor(workspace.plan);
   await startPortalUnit(workspace, member);
   workspace.report.progress('waiting for the portal');
   if (await waitForPortal(workspace)) return workspace.report.say(`started the portal on ${member.name}`);

@@ -42,7 +42,8 @@ export const latestFirst = <Backup extends { readonly savedAt: number }>(backups
 
 /** Opens access to the hosts' backups. Returns undefined unless the hosts save backups and Quorate logs in to them. */
 async function openDisks(workspace: Workspace): Promise<HostDisks | undefined> {
-  return hasHostUpkeep(workspace.plan) ? workspace.runtime.driver.openHostDisks?.(workspace) : undefined;
+  const { driver } = workspace.runtime;
+  return driver.kind === 'ssh' && hasHostUpkeep(workspace.plan) ? driver.openHostDisks(workspace) : undefined;
 }
 
 export async function listHostBackups(workspace: Workspace): Promise<HostBackups> {

@@ -16,6 +16,7 @@ import type {
   RolloutDriver,
   RolloutStep,
 } from '../../members/runtime/driver.ts';
+import { openRollout } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -61,7 +62,7 @@ export class MemberSteps {
     { release, restore, installs, serving }: MemberStepOptions,
   ): Promise<MemberSteps> {
     const scopes = new Set<ChangeScope>(installs ? [restore ? 'version' : 'membership'] : []);
-    const driver = await workspace.runtime.driver.openRollout(workspace, {
+    const driver = await openRollout(workspace, {
       members: workspace.plan.members,
       scopes,
       release,

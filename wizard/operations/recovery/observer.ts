@@ -12,6 +12,7 @@ import {
 } from '../../members/rollout/recovery/model.ts';
 import type { DataFacts } from '../../members/runtime/data-facts.ts';
 import type { MemberDataAccess, MemberFacts } from '../../members/runtime/driver.ts';
+import { openRollout } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { clientUrl, type Member, peerUrl, quorumSize } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
@@ -43,7 +44,7 @@ export async function inspectMembers(workspace: Workspace, members: readonly Mem
       members: members.map((member) => ({ member, present: member, isRunning: false, state: 'unreachable' })),
       data: undefined,
     };
-  const driver = await runtime.driver.openRollout(workspace, { members, scopes: new Set() });
+  const driver = await openRollout(workspace, { members, scopes: new Set() });
   assert(driver.kind !== 'kubeadm', 'Quorate recovers only its own members');
   const { data } = driver;
   const inspect = async ({ member, present, host, failure }: MemberFacts): Promise<InspectedMember> => ({

@@ -42,8 +42,8 @@ export const replacementEdit =
     return joining.reduce(withJoiningMember, next);
   };
 
-const isOtherHost = ({ plan, runtime }: Workspace, { name, host }: Member): boolean =>
-  !runtime.layout.sharesAddresses && plan.members.some((each) => each.name === name && each.host !== host);
+const isOtherHost = ({ plan }: Workspace, { name, host }: Member): boolean =>
+  plan.cluster.run !== 'local' && plan.members.some((each) => each.name === name && each.host !== host);
 
 export const fatesOf = (workspace: Workspace, replacements: MemberReplacements): ReadonlyMap<string, Fate> =>
   new Map(

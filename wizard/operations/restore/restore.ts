@@ -12,6 +12,7 @@ import { deleteRestoredData, stageData } from '../../dir/staged-data.ts';
 import { snapshotName } from '../../members/client/snapshot-save.ts';
 import { enginesByName } from '../../members/engine/engines.ts';
 import { recordRestoredData, requireReadableData } from '../../members/engine/restored-data.ts';
+import { canStartMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { EngineName, Member, Plan } from '../../plan/plan.ts';
 import { peerUrl } from '../../plan/plan.ts';
@@ -198,7 +199,7 @@ async function restoreRecorded(
     ...(replaced !== undefined && { replaced }),
   });
   // Data that is copied by hand may reach only some of the members.
-  const replacesAll = runtime.driver.control !== 'none';
+  const replacesAll = canStartMembers(runtime.driver);
   const whole = { ...layout, ...order, ...(replacesAll && { supersedesAt: now() }) };
   const created = await restore(plan.cluster.engine, whole, summary, options).catch(async (error: unknown) => {
     await forgetRestore(dir, before);
@@ -230,15 +231,15 @@ export async function stageRestore(workspace: Workspace, options: ClusterRestore
 export const restoreAllMembers = (workspace: Workspace, options: ClusterRestoreOptions): Promise<RestoreResult> =>
   withLock(workspace.dir, { signal: options.signal }, async () => {
     const { plan, dir, now, engine, runtime } = workspace;
-    const { inPlace } = runtime.driver;
-    if (inPlace === undefined) return stageRestore(workspace, options);
-    await inPlace.requireEmpty(dir);
-    const layout = layoutOf(plan, (member) => inPlace.folder(member, dir));
+    if (runtime.driver.kind !== 'local') return stageRestore(workspace, options);
+    const { data } = runtime.driver;
+    await data.requireEmpty(dir);
+    const layout = layoutOf(plan, (member) => data.folder(member, dir));
     const result = await restoreRecorded(workspace, layout, options);
     const folder = result.targets[0]?.dataDir ?? '';
     await deleteRestoredData(dir);
     await recordRestoredData({ ...options, dir, now, engine }, folder);
-    await inPlace.recordAddresses(dir);
+    await data.recordAddresses(dir);
     await requireReadableData(engine, folder, await engine.localVersion());
     return result;
   });

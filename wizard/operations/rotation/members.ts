@@ -4,6 +4,7 @@ import { readSigningCa } from '../../certificates/ca.ts';
 import { deliverChanges, restartMembers } from '../../members/rollout/deliver.ts';
 import { blockedSteps, rollOut } from '../../members/rollout/rollout.ts';
 import type { ChangeScope } from '../../members/runtime/driver.ts';
+import { stoppedMembers } from '../../members/runtime/runtime.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -28,8 +29,9 @@ const steps = {
  * Checks that the members are either all running or all stopped, because a stopped member would miss a stage of the
  * rotation. It throws `rotation` if only some members run.
  */
-export async function requireUniformState({ plan, dir, runtime }: Workspace): Promise<'running' | 'stopped'> {
-  const stopped = await runtime.driver.stoppedMembers(dir);
+export async function requireUniformState(workspace: Workspace): Promise<'running' | 'stopped'> {
+  const { plan } = workspace;
+  const stopped = await stoppedMembers(workspace);
   if (stopped.length === plan.members.length) return 'stopped';
   if (stopped.length === 0) return 'running';
   throw new WizardError(
@@ -49,7 +51,7 @@ export async function requireUniformState({ plan, dir, runtime }: Workspace): Pr
 export async function requireRestartableMembers(workspace: Workspace): Promise<void> {
   const { plan, dir, runtime, engine } = workspace;
   if (engine.reloadsCa || (await runtime.driver.manager(dir)) === 'user') return;
-  if ((await runtime.driver.stoppedMembers(dir)).length > 0) return;
+  if ((await stoppedMembers(workspace)).length > 0) return;
   const scopes = new Set<ChangeScope>(['certificates']);
   const request = { members: plan.members, scopes, restart: 'certificates' } as const;
   const rollout = await rollOut(workspace, request, { dryRun: true });

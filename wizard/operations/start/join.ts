@@ -11,6 +11,8 @@ import { deliverChanges } from '../../members/rollout/deliver.ts';
 import type { PlannedRollout } from '../../members/rollout/rollout.ts';
 import { blockedSteps, incompleteRolloutError, retryHint, rollOut } from '../../members/rollout/rollout.ts';
 import type { ChangeScope, RolloutDriver } from '../../members/runtime/driver.ts';
+import { canStartMembers } from '../../members/runtime/runtime.ts';
+import { openRollout } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { withMember } from '../../plan/edit-text.ts';
@@ -33,7 +35,7 @@ export async function prepareAddedMembers(
   release: ReleaseOptions = {},
 ): Promise<void> {
   const { driver } = withoutMembers(workspace, added).runtime;
-  for (const member of added) await driver.prepareMember(workspace, member, release);
+  if (canStartMembers(driver)) for (const member of added) await driver.prepareMember(workspace, member, release);
 }
 
 /**
@@ -70,7 +72,7 @@ async function joinOne(workspace: Workspace, member: Member, release: ReleaseOpt
   const scopes = new Set<ChangeScope>(['certificates', 'settings', 'membership']);
   const request = { members: [member], scopes, release, initialCluster };
   const joining = openWorkspace(workspace, { ...plan, members });
-  const driver = await joining.runtime.driver.openRollout(joining, request);
+  const driver = await openRollout(joining, request);
   const rollout = await rollOut(joining, request, { driver });
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));

@@ -11,6 +11,7 @@ import { anchorOf, listedCas, readMemberTrust } from '../../dir/trusted-cas.ts';
 import { changeScopes } from '../../members/runtime/driver.ts';
 import { inspectHosts } from '../../members/runtime/hosts/inspection.ts';
 import { throwFindings } from '../../members/runtime/hosts/preflight.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { unusableHostsError } from '../../members/runtime/ssh/connect.ts';
 import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -38,7 +39,7 @@ import { describeTrustChanges, findTrustObstacles } from './trust.ts';
  * interrupted, because DIR already has their settings.
  */
 async function readOldMembers(workspace: Workspace, { members, release = {} }: DeployOptions) {
-  const context = { ...workspace, layout: workspace.runtime.layout.hostLayout() };
+  const context = { ...workspace, layout: hostLayoutFor(workspace.plan) };
   const request = { members, release, scopes: new Set(changeScopes), isDeployment: true };
   const { targets, failures } = await inspectHosts(context, request);
   if (failures.size > 0) throw unusableHostsError([...failures.values()]);

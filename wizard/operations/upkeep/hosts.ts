@@ -5,6 +5,8 @@ import { servedName } from '../../certificates/inventory/served.ts';
 import { outdatedControlPlaneHosts } from '../../dir/control-plane.ts';
 import { withLock } from '../../dir/lock.ts';
 import { deliverChanges } from '../../members/rollout/deliver.ts';
+import { pendingUploads } from '../../members/runtime/runtime.ts';
+import { openRollout } from '../../members/runtime/runtimes.ts';
 import type { Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { deliverToControlPlane } from '../kubernetes/control-plane.ts';
@@ -23,7 +25,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     await updateBundles(plan, dir);
     await updateControlPlane(job);
   });
-  const pending = (await runtime.driver.pendingChanges(dir))
+  const pending = (await pendingUploads(workspace))
     .filter(({ scope }) => scope === 'certificates')
     .map(({ member }) => member);
   if (pending.length > 0) {
@@ -38,7 +40,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
 
 /** Detects a broken SSH login before a renewal depends on it. */
 async function checkReachable({ workspace, failed }: UpkeepJob): Promise<void> {
-  const driver = await workspace.runtime.driver.openRollout(workspace, {
+  const driver = await openRollout(workspace, {
     members: workspace.plan.members,
     scopes: new Set(),
   });

@@ -6,6 +6,7 @@ import { readLocalEtcd } from '../../members/engine/etcd-tools.ts';
 import { defaultEtcdVersion } from '../../members/engine/etcd-versions.ts';
 import { refuseFlawedEtcd } from '../../members/engine/flawed-etcd.ts';
 import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.ts';
+import { checkNewCluster } from '../../members/runtime/new-cluster.ts';
 import { unusableHostsError } from '../../members/runtime/ssh/connect.ts';
 import { currentSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
 import { type ServerFacts, surveyServers } from '../../members/runtime/ssh/survey.ts';
@@ -83,7 +84,7 @@ async function preflight(context: Context, plan: Plan, release: ReleaseOptions):
     await refuseFlawedEtcd({ ...context, plan }, version, `use --etcd ${defaultEtcdVersion}, or the included store`);
   }
   if (runsLocally(plan)) {
-    await openWorkspace(context, plan).runtime.driver.checkNewCluster?.(context);
+    await checkNewCluster({ ...context, plan });
     await checkLocalMembers(plan, context.dir);
     return;
   }

@@ -7,6 +7,8 @@ import { computePendingSteps } from '../../artifacts/apply.ts';
 import { fitPlanToCa } from '../../certificates/ca.ts';
 import { planFile } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
+import { checkNewCluster } from '../../members/runtime/new-cluster.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { checkEdits } from '../../operations/apply/apply.ts';
 import { needsOnlyFiles } from '../../operations/apply/idle.ts';
@@ -76,9 +78,9 @@ export async function writeFolder(
   const { terminal, dir, signal, now } = context;
   terminal.holdMessages();
   if (isNew) warnIfNodeOutdated(terminal, now());
-  const { driver } = openWorkspace(context, chosen).runtime;
-  if (isNew) await driver.requireNoOtherInstallation?.(dir);
-  await driver.checkNewCluster?.(context);
+  const { driver } = runtimeFor(chosen);
+  if (isNew && driver.kind === 'statefulset') await driver.requireOwnSecret(dir);
+  await checkNewCluster({ ...context, plan: chosen });
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
     // Another command may have written or changed the plan since this one looked for it.
     const found = await findPlan(context);

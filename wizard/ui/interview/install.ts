@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import { quoteShellIfNeeded } from '#templates';
 import { allowsPortal } from '../../certificates/plan-edits.ts';
 import { withRootClient } from '../../members/client/client.ts';
-import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { isBackgroundPortalAlive } from '../../operations/portal/background.ts';
 import { startPortal } from '../../operations/portal/start.ts';
@@ -84,7 +84,7 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
 export async function concludeInstallation(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
   const { terminal, dir } = context;
   const { cluster } = plan;
-  const as = runtimeFor(plan).layout.hostLayout().script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
+  const as = hostLayoutFor(plan).script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
   // Auth may be disabled, because adopting a cluster does not enable it.
   const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
   printSummary(terminal, {

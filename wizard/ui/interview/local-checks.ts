@@ -43,11 +43,11 @@ async function checkDataFolder(folder: string): Promise<void> {
  *   empty.
  */
 export async function checkLocalMembers(plan: Plan, dir: string): Promise<void> {
-  const { inPlace } = runtimeFor(plan).driver;
+  const { driver } = runtimeFor(plan);
   for (const member of plan.members) {
     await checkHostName(member);
-    if (inPlace !== undefined && (member.dataDir ?? plan.cluster.dataDir) !== undefined)
-      await checkDataFolder(inPlace.folder(member, dir));
+    if (driver.kind === 'local' && (member.dataDir ?? plan.cluster.dataDir) !== undefined)
+      await checkDataFolder(driver.data.folder(member, dir));
   }
 }
 

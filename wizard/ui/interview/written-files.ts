@@ -5,7 +5,7 @@ import { quoteShellIfNeeded } from '#templates';
 import { withoutWithheldKits } from '../../artifacts/withheld-kits.ts';
 import { installGuideFile, membersFolder } from '../../dir/layout.ts';
 import { type InstallerRelease, type ReleaseOptions, releaseWords } from '../../members/packaging/release.ts';
-import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { hostLayoutFor, runtimeFor } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { hasHostUpkeep, isFilesOnly, type Plan, plannedEtcdPath } from '../../plan/plan.ts';
 import { command } from '../../util/errors/hints.ts';
@@ -77,8 +77,7 @@ function describeHostEtcd(plan: Plan, installers: InstallerRelease | undefined):
   if ((installers.etcd ?? etcdVersion) !== undefined) return [];
   const path = plannedEtcdPath(plan);
   if (path !== undefined) return [`each host needs etcd at ${path}`];
-  const folders =
-    instance === undefined ? '/usr/local/bin or /usr/bin' : runtimeFor(plan).layout.hostLayout().commandFolder;
+  const folders = instance === undefined ? '/usr/local/bin or /usr/bin' : hostLayoutFor(plan).commandFolder;
   return [`each host needs etcd in ${folders}; --etcd VERSION or --etcd FILE adds it to the installers`];
 }
 

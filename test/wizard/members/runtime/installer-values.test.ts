@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { writeInstaller } from '../../../../wizard/members/runtime/hosts/installer.ts';
 import { readLineage } from '../../../../wizard/members/runtime/hosts/lineage.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
-import { testWorkspace } from '../../../support/workspace.ts';
 import { createPlan, writeDir } from '../../decisions/fixtures.ts';
 
 const cluster = { name: 'demo', run: 'systemd', filesOnly: true };
@@ -19,7 +19,7 @@ async function writeInstallers(t: ExecutionContext, sections: object) {
   const [dir, folder] = [temporaryFolder(t), temporaryFolder(t)];
   const plan = createPlan({ cluster, members, ...sections });
   await writeDir(dir, plan);
-  const layout = testWorkspace(dir, plan).runtime.layout.hostLayout();
+  const layout = hostLayoutFor(plan);
   const lineage = await readLineage(dir);
   const options = {
     isNewCluster: true,

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { compareSettings } from '../../../../wizard/members/runtime/setting-changes.ts';
 import { formatPlannedSetting, formatPresentValue } from '../../../../wizard/members/runtime/setting-texts.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
@@ -51,7 +51,7 @@ function renderManifest(fields: string): string {
 cluster: { name: demo, engine: etcd, run: static-pod, ${fields} }
 members: [{ name: m1, host: 10.0.0.1 }]`;
   const { plan } = parsePlanText(text, 'quorate.yaml');
-  const layout = runtimeFor(plan).layout.hostLayout();
+  const layout = hostLayoutFor(plan);
   return plan.members.flatMap((member) => layout.files(member))[0]?.content ?? '';
 }
 

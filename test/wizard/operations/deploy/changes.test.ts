@@ -2,7 +2,7 @@ import test from 'ava';
 import { engineFor } from '../../../../wizard/members/engine/engines.ts';
 import { fileChanges } from '../../../../wizard/members/runtime/hosts/changes.ts';
 import { sha256 } from '../../../../wizard/members/runtime/hosts/tree.ts';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
@@ -37,7 +37,7 @@ function changes(
 ): string[] {
   const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine, run: 'systemd' }, members: [member] };
   return fileChanges({
-    layout: runtimeFor(plan).layout.hostLayout(),
+    layout: hostLayoutFor(plan),
     engine: engineFor(plan),
     member,
     wanted: new Map(Object.entries({ ...onHost, ...inDir }).map(([path, text]) => [path, Buffer.from(text)])),

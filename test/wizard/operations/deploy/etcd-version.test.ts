@@ -9,7 +9,7 @@ import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versi
 import type { HostFacts } from '../../../../wizard/members/runtime/hosts/facts.ts';
 import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
 import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.ts';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.ts';
 import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
@@ -25,7 +25,7 @@ const downloads = test.macro(async (t, hosts: object, version: string, fields: o
   process.env.QUORATE_ETCD_MIRROR = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
   process.env.XDG_CACHE_HOME = dir;
   await new StateSection('hosts', z.unknown()).write(dir, hosts);
-  const layout = runtimeFor(plan).layout.hostLayout();
+  const layout = hostLayoutFor(plan);
   const context: Partial<HostContext> = {
     plan,
     dir,

@@ -10,7 +10,7 @@ import { parseHostFacts, parseHostProbe } from '../../../../wizard/members/runti
 import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard/members/runtime/hosts/host-checks.ts';
 import { type HostGoal, hostRequirements } from '../../../../wizard/members/runtime/hosts/requirements.ts';
 import { peersForRestart } from '../../../../wizard/members/runtime/restart-quorum.ts';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
@@ -88,7 +88,7 @@ function judgeHost(lines: string, setup: Setup = {}): Verdict {
   const { running, restored, keepsRelease } = setup;
   const input: HostCheckInput = {
     plan,
-    layout: runtimeFor(plan).layout.hostLayout(),
+    layout: hostLayoutFor(plan),
     member: own,
     facts: parseHostFacts(report),
     probe: parseHostProbe(report, asked),
@@ -374,7 +374,7 @@ test(upgrade, '3.6.4', '3.7.1', /needs a later release of 3\.6; first upgrade al
 test("a new cluster's installer refuses the host's own etcd if it is flawed, unless the plan names it", (t) => {
   const errors = (version: string, cluster: Partial<Plan['cluster']> = {}, lines = '', isNewCluster = true): string => {
     const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...cluster } };
-    const goal = { plan, layout: runtimeFor(plan).layout.hostLayout(), member, release: undefined, isNewCluster };
+    const goal = { plan, layout: hostLayoutFor(plan), member, release: undefined, isNewCluster };
     return installerVerdict(goal, `${plainServer}program /usr/bin/etcd\nversion ${version}\n${lines}`).errors.join();
   };
   const etcdPath = '/opt/etcd';

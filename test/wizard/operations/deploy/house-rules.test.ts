@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { hostScript } from '#templates';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { manualPath } from '../../../../wizard/version.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { samplePlan } from '../../../support/plans.ts';
@@ -111,8 +111,8 @@ test.serial("with filesOnly, cert renew says how to install a member's certifica
 test("a rollout waits as long as the plan's TimeoutStartSec, within limits", (t) => {
   const plan = samplePlan('etcd', 'systemd', 1);
   const seconds = (TimeoutStartSec: string | number): number =>
-    runtimeFor({ ...plan, cluster: { ...plan.cluster, systemd: { Service: { TimeoutStartSec } } } }).layout.hostLayout()
-      .startTimeoutMs / 1000;
+    hostLayoutFor({ ...plan, cluster: { ...plan.cluster, systemd: { Service: { TimeoutStartSec } } } }).startTimeoutMs /
+    1000;
   t.deepEqual(
     [600, '2min 30s', '1h', '500ms', '', 0, 'infinity'].map(seconds),
     [600, 150, 3600, 60, 60, 86_400, 86_400],

@@ -8,7 +8,7 @@ import { parseHostFacts } from '../../../../wizard/members/runtime/hosts/facts.t
 import type { Host, HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
 import { describeReleaseChanges } from '../../../../wizard/members/runtime/hosts/release-changes.ts';
 import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.ts';
-import { runtimeFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 
@@ -33,7 +33,7 @@ async function resolve(t: ExecutionContext, fields: Partial<Plan['cluster']>, re
     facts: parseHostFacts(`architecture x86_64\n${report}`),
   });
   const [peer, target] = [inspect('m1', reports[0]), inspect('m2', reports[1])];
-  const layout = runtimeFor(plan).layout.hostLayout();
+  const layout = hostLayoutFor(plan);
   const context = {
     plan,
     dir: temporaryFolder(t),

@@ -1,18 +1,16 @@
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { authorityFiles } from '#pki';
 import { pkiFolder } from '../../../dir/layout.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { command } from '../../../util/errors/hints.ts';
-import { usageError } from '../../../util/errors/usage.ts';
 import { podRestartStep } from '../hints.ts';
-import type { Runtime, RuntimeTexts } from '../runtime.ts';
-import { unmanagedRuntime } from '../unmanaged.ts';
+import type { ExternalMembers, Runtime, RuntimeTexts } from '../runtime.ts';
 
 const otherTool = 'the tool that runs the members';
 
 const textsOf = (kubeadm: Plan['cluster']['kubeadm']): RuntimeTexts => ({
   start: `use ${otherTool}`,
-  afterMove: undefined,
   startRestored: kubeadm
     ? command('deploy --restore')
     : `stop all members, replace member/ in each data folder with the restored folder listed above, start them, and run ${command('access apply')}`,
@@ -31,37 +29,29 @@ const textsOf = (kubeadm: Plan['cluster']['kubeadm']): RuntimeTexts => ({
   installLine: () => '',
 });
 
-/** Members that kubeadm, k3s, Ansible or another tool runs. */
-export function externalRuntime(plan: Plan): Runtime {
+export function externalRuntime(plan: Plan): Runtime<ExternalMembers> {
   const { kubeadm } = plan.cluster;
   const crl = join(pkiFolder, authorityFiles.crlDer);
   // The hint also explains a takeover, because `adopt` only guesses from the certificates that another tool is in use.
   const planEdit = `set cluster.run to systemd${kubeadm ? ' and delete cluster.kubeadm' : ''}`;
-  const hint = `use ${otherTool}. To take over members that run as etcd.service, ${planEdit} in the plan`;
-  const { layout, driver } = unmanagedRuntime(plan, hint);
   return {
     layout: {
-      ...layout,
       ...(kubeadm && { kubeadmPki: kubeadm.pki }),
+      machines: [...plan.members.map(({ host }) => host), hostname()],
       hasMemberFiles: false,
       settings: () => ({}),
       files: () => [],
+      clusterFiles: () => [],
+      dataFolders: () => [],
       crlPath: () => crl,
     },
     driver: {
-      ...driver,
-      ...(kubeadm && {
-        openRollout: async (session, request) =>
-          new (await import('./kubeadm-driver.ts')).KubeadmDriver({ ...session, plan }, kubeadm.manifests, request),
-      }),
-      requireOwnMembers(action) {
-        throw usageError(
-          `Quorate can't ${action}: another tool runs the members (run: external)`,
-          `use that tool, then update the plan with ${command('adopt')}`,
-        );
-      },
-      describeCrlCopies: async () => [],
+      kind: 'external',
+      startHint: `use ${otherTool}. To take over members that run as etcd.service, ${planEdit} in the plan`,
+      manager: async () => 'user',
+      startedMembers: async () => [],
       foreignMembers: async () => plan.members.map(({ name }) => name),
+      guard: (_options, run) => run(),
     },
     texts: textsOf(kubeadm),
   };

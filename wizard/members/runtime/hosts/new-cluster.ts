@@ -10,7 +10,7 @@ import { checkNetwork, probeHost, throwFindings } from './preflight.ts';
 import { ReleaseResolver } from './releases.ts';
 
 /**
- * Checks the etcd that each host of a new cluster gets or keeps. Pods are left to `checkNewPods`.
+ * Checks the etcd that each host of a new cluster gets or keeps. Pods are left to `checkNewCluster`.
  * @throws The error of `refuseFlawedEtcd`
  */
 export async function refuseFlawedEtcdOnHosts(

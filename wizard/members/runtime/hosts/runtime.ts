@@ -6,12 +6,10 @@ import { quoteShellIfNeeded } from '#templates';
 import { adoptedMembers } from '../../../dir/adoption.ts';
 import { crlFileName, membersFolder, memberTree } from '../../../dir/layout.ts';
 import { hasHostUpkeep, type Plan } from '../../../plan/plan.ts';
-import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
-import { type HostLayout, hostCrlPath } from '../host-layout.ts';
+import type { HostLayout } from '../host-layout.ts';
 import { installerHint, installerLine } from '../installer-hints.ts';
-import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
-import { runsOnThisMachine } from '../ssh/this-machine.ts';
+import type { Runtime, RuntimeTexts, SshMembers } from '../runtime.ts';
 import {
   deployedInstanceSuffix,
   deployedMembers,
@@ -23,7 +21,6 @@ import {
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: command('deploy'),
-  afterMove: undefined,
   startRestored: command('deploy --restore'),
   restartMember: () => `on its host: ${layout.restartLine}`,
   manualRestart: layout.manualRestart,
@@ -48,16 +45,8 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
   installLine: installerLine,
 });
 
-const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath']): MemberDriver => ({
-  control: 'ssh',
-  restartsBlindly: true,
-  requireLocal() {
-    const what = `the members run on their own hosts (run: ${plan.cluster.run}), not on this machine`;
-    throw new WizardError('not-local', what, {
-      hint: `${command('deploy')} installs and starts them`,
-    });
-  },
-  requireOwnMembers() {},
+const driverOf = (plan: Plan, layout: HostLayout): SshMembers => ({
+  kind: 'ssh',
   async guard(options, run) {
     // Hosts that were set up by scripts or by hand may have no SSH.
     const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
@@ -65,22 +54,6 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   },
   manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
   pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
-  confirmChange: ({ confirm }, members) =>
-    confirm(
-      `Update the hosts of ${members.join(', ')}${plan.members.every(runsOnThisMachine) ? '' : ' over SSH'} now?`,
-    ),
-  async describeCrlCopies(dir, members) {
-    if (await isDeployed(dir)) return [];
-    // Skip adopted members, which do not read the list from Quorate's path.
-    const adopted = await adoptedMembers(dir);
-    const own = members.filter((member) => !adopted?.has(member));
-    const copies = own.map((member) => `  ${crlPath(member)} -> ${member}:${hostCrlPath(layout)}`);
-    return own.length === 0 ? [] : ['copy the new list to the hosts of the members:', ...copies];
-  },
-  async openRollout(session, request) {
-    const { HostDriver } = await import('./driver.ts');
-    return new HostDriver({ ...session, plan, layout }, request);
-  },
   openSharedHosts: async (session) => (await import('./shared-dir.ts')).sharedHosts({ ...session, plan, layout }),
   async storeCopyAhead({ dir, signal }) {
     if (await isDeployed(dir))
@@ -105,19 +78,16 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
     if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dir))) return new Map();
     return (await import('./member-data.ts')).readInstalledVersions({ ...session, plan, layout }, members);
   },
-  stoppedMembers: async () => [],
   async startedMembers(dir) {
     const deployed = await deployedMembers(dir);
     return plan.members.map(({ name }) => name).filter((name) => deployed.has(name));
   },
   forgetMembers: forgetDeployedMembers,
   foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
-  diagnose: async () => [],
   async prepareMember(session, member, release) {
     if (!(await isDeployed(session.dir))) return;
     await (await import('./new-host.ts')).prepareNewHost({ ...session, plan, layout }, member, release);
   },
-  stopRemoved: async () => undefined,
   async uninstall(session, member) {
     if (!(await isDeployed(session.dir))) return;
     await (await import('./remove.ts')).clearHost({ ...session, plan, layout }, member);
@@ -126,25 +96,17 @@ const driverOf = (plan: Plan, layout: HostLayout, crlPath: MemberLayout['crlPath
   releases: deployedReleases,
 });
 
-export function hostRuntime(
-  plan: Plan,
-  layout: HostLayout,
-  { servesKubernetes }: Pick<MemberLayout, 'servesKubernetes'>,
-): Runtime {
-  const crlPath = (member: string): string => join(memberTree(member), layout.crlFolder, crlFileName);
-  return {
-    layout: {
-      servesKubernetes,
-      sharesAddresses: false,
-      machines: [...plan.members.map(({ host }) => host), ...(hasHostUpkeep(plan) ? [] : [hostname()])],
-      hasMemberFiles: true,
-      settings: layout.settings,
-      files: layout.files,
-      dataFolders: () => [],
-      crlPath,
-      hostLayout: () => layout,
-    },
-    driver: driverOf(plan, layout, crlPath),
-    texts: textsOf(layout),
-  };
-}
+/** Members on hosts that Quorate logs in to. */
+export const sshRuntime = (plan: Plan, layout: HostLayout): Runtime<SshMembers> => ({
+  layout: {
+    machines: [...plan.members.map(({ host }) => host), ...(hasHostUpkeep(plan) ? [] : [hostname()])],
+    hasMemberFiles: true,
+    settings: layout.settings,
+    files: layout.files,
+    clusterFiles: () => [],
+    dataFolders: () => [],
+    crlPath: (member) => join(memberTree(member), layout.crlFolder, crlFileName),
+  },
+  driver: driverOf(plan, layout),
+  texts: textsOf(layout),
+});

@@ -5,16 +5,15 @@ import { isAdopted } from '../../../dir/adoption.ts';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../../dir/layout.ts';
 import { readMemberPid, requireLocalPid } from '../../../dir/pid-files.ts';
 import { moveToRetired } from '../../../dir/set-aside.ts';
-import { isLoopback, urlHost } from '../../../plan/address.ts';
-import { localPorts, type Member, type Plan } from '../../../plan/plan.ts';
+import { isLoopback } from '../../../plan/address.ts';
+import type { Member, Plan } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
-import { usageError } from '../../../util/errors/usage.ts';
 import { upCommandLine } from '../hints.ts';
 import { settingsFile } from '../member-settings.ts';
 import { checkPorts } from '../ports.ts';
-import type { MemberDriver, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
+import type { LocalMembers, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
 import { moveIntoDirHint } from './adopted.ts';
 import { rejectIfCopyIsRunning } from './copies.ts';
 import { DataFolder } from './data-folder.ts';
@@ -26,12 +25,10 @@ import { dataState } from './member-data.ts';
 import { describeStopReason, diagnoseUnresponsive, readStopReason } from './member-faults.ts';
 import { logPath, readLogTail } from './member-log.ts';
 import { stopMember } from './member-process.ts';
-import { checkNewLocalCluster } from './new-cluster.ts';
 import { unloadedChangeScopes } from './start-record.ts';
 
 const localTexts = ({ members }: Plan): RuntimeTexts => ({
   start: command('up'),
-  afterMove: command('up --detach'),
   startRestored: command('up --detach'),
   restartMember: upCommandLine,
   manualRestart: ({ name }) => ({ text: `restart ${name} with the tool that started it` }),
@@ -53,24 +50,17 @@ const membersInDir = ({ members, cluster }: Plan): readonly Member[] =>
 function layoutOf(plan: Plan): MemberLayout {
   const inDir = membersInDir(plan);
   return {
-    servesKubernetes: false,
-    sharesAddresses: true,
-    nextMember: () => ({
-      address: `${urlHost(plan.members[0]?.host ?? '127.0.0.1')}:${localPorts(plan.members.length).clientPort}`,
-    }),
     machines: ['localhost'],
     hasMemberFiles: true,
     settings: (member, dir) => localSettings(plan, member, dir),
     files: (member, dir) => [settingsFile(plan, member, localSettings(plan, member, dir))],
+    clusterFiles: () => [],
     dataFolders: () => (inDir.length === 0 ? [] : [dataFolder, ...inDir.map(({ name }) => memberDataFolder(name))]),
     crlPath: (member) => join(memberFolder(member), crlFileName),
-    hostLayout() {
-      throw usageError(`the members of ${plan.cluster.name} run on this machine`, `${command('up')} starts them`);
-    },
   };
 }
 
-function driverOf(plan: Plan): MemberDriver {
+function driverOf(plan: Plan): LocalMembers {
   async function stoppedMembers(dir: string): Promise<readonly string[]> {
     const pids = await Promise.all(plan.members.map(({ name }) => readMemberPid(dir, name)));
     return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
@@ -82,10 +72,7 @@ function driverOf(plan: Plan): MemberDriver {
   }
 
   return {
-    control: 'processes',
-    restartsBlindly: false,
-    requireLocal() {},
-    requireOwnMembers() {},
+    kind: 'local',
     async guard({ dir }, run) {
       await rejectIfCopyIsRunning(plan, dir);
       return run();
@@ -96,7 +83,6 @@ function driverOf(plan: Plan): MemberDriver {
       const isUntouched = (await stoppedMembers(dir)).length > 0 && (await startedMembers(dir)).length === 0;
       return isUntouched ? 'adopted-local' : 'local';
     },
-    pendingChanges: async () => [],
     async runsOtherSettings(dir) {
       const scopes = await mapConcurrent(plan.members, async (member) => {
         const pid = await readMemberPid(dir, member.name);
@@ -107,11 +93,7 @@ function driverOf(plan: Plan): MemberDriver {
     async startEndDateProcess(dir) {
       if (!(await isAdopted(dir)) || (await startedMembers(dir)).length > 0) await startEndDateProcess(dir);
     },
-    confirmChange: async () => true,
-    describeCrlCopies: async () => [],
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
-    checkNewCluster: (session) => checkNewLocalCluster({ ...session, plan }),
-    openRollout: async (session, request) => new (await import('./driver.ts')).LocalDriver(session, plan, request),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     readInstalledVersions: async ({ dir }) => (await import('./stored-version.ts')).readLocalVersions(plan, dir),
     stoppedMembers,
@@ -140,8 +122,7 @@ function driverOf(plan: Plan): MemberDriver {
       await forgetMember(dir, name);
       return moved;
     },
-    uninstall: async () => {},
-    inPlace: {
+    data: {
       folder: (member, dir) => localDataFolder(plan, member, dir),
       async hasData(dir) {
         const contents = await Promise.all(
@@ -158,7 +139,6 @@ function driverOf(plan: Plan): MemberDriver {
           if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
       },
     },
-
     async stopReason(dir, name) {
       const ended = await readStopReason(dir, name);
       return { ended, reason: await describeStopReason(dir, name, ended) };
@@ -166,8 +146,7 @@ function driverOf(plan: Plan): MemberDriver {
   };
 }
 
-/** Members as processes on this machine. */
-export const localRuntime = (plan: Plan): Runtime => ({
+export const localRuntime = (plan: Plan): Runtime<LocalMembers> => ({
   layout: layoutOf(plan),
   driver: driverOf(plan),
   texts: localTexts(plan),

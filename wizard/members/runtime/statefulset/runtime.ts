@@ -1,10 +1,11 @@
 import assert from 'node:assert';
 import { readFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { podNameMarker, quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../../dir/layout.ts';
-import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.ts';
+import { defaultKubernetes } from '../../../plan/kubernetes-schema.ts';
 import { namespaceOf } from '../../../plan/namespace.ts';
 import { type Member, metricsPort, type Plan } from '../../../plan/plan.ts';
 import { command } from '../../../util/errors/hints.ts';
@@ -12,10 +13,8 @@ import { manualPath } from '../../../version.ts';
 import { engineFor } from '../../engine/engines.ts';
 import { contextOptions, getObjects, kubectlCommand } from '../kubectl/kubectl.ts';
 import { memberSettings } from '../member-settings.ts';
-import { checkNewPods } from '../new-pods.ts';
 import { podImage } from '../planned-release.ts';
-import type { Runtime, RuntimeTexts } from '../runtime.ts';
-import { unmanagedRuntime } from '../unmanaged.ts';
+import type { Runtime, RuntimeTexts, StatefulSetMembers } from '../runtime.ts';
 import { podFaults } from './findings.ts';
 
 const secretFolder = '/etc/quorate';
@@ -102,9 +101,7 @@ function textsOf(plan: Plan): RuntimeTexts {
   const restart = engineFor(plan).reloadsCa ? '' : ` && ${kubectl} rollout restart statefulset/${plan.cluster.name}`;
   return {
     start: apply('DIR'),
-    afterMove: undefined,
     startRestored: `copy these folders into the volumes, as ${manualPath('how-to/statefulset')} describes, then run ${command('bootstrap')}`,
-    kubectl,
     restartMember: () => `${kubectl} describe statefulset/${plan.cluster.name}`,
     manualRestart: ({ name }) => ({ text: `restart ${name}`, shell: `${kubectl} delete pod ${name}` }),
     reloadHint: `${apply('DIR')}${restart}; run the same command again when the pods have the Secret, which can take two minutes`,
@@ -133,13 +130,11 @@ function textsOf(plan: Plan): RuntimeTexts {
 }
 
 /** Members as the pods of a StatefulSet. Quorate renders the manifests, and the administrator applies them. */
-export function statefulSetRuntime(plan: Plan): Runtime {
+export function statefulSetRuntime(plan: Plan): Runtime<StatefulSetMembers> {
   const texts = textsOf(plan);
-  const service = `${plan.cluster.name}.${namespaceOf(plan)}.svc`;
-  const { layout, driver } = unmanagedRuntime(plan, `${command('apply')}, then ${texts.start}`);
   return {
     layout: {
-      ...layout,
+      machines: [...plan.members.map(({ host }) => host), hostname()],
       hasMemberFiles: true,
       clusterFiles: () => [
         {
@@ -149,30 +144,24 @@ export function statefulSetRuntime(plan: Plan): Runtime {
           content: manifestsOf(plan),
         },
       ],
-      nextMember() {
-        const { name, host } = podMember(plan.cluster.name, namespaceOf(plan), plan.members.length);
-        return { name, address: host };
-      },
-      otherNames: ({ host }) => [
-        `${host}.cluster.local`,
-        plan.cluster.name,
-        service.replace(/\.svc$/, ''),
-        service,
-        `${service}.cluster.local`,
-      ],
       settings: (member) => settingsOf(plan, member),
       files: () => [],
+      dataFolders: () => [],
       crlPath: (member) => join(memberFolder(member), crlFileName),
     },
     driver: {
-      ...driver,
-      checkNewCluster: (session) => checkNewPods(plan, session),
-      requireNoOtherInstallation: async (dir) => (await import('./guard.ts')).requireOwnSecret(plan, dir),
+      kind: 'statefulset',
+      startHint: `${command('apply')}, then ${texts.start}`,
+      manager: async () => 'user',
+      startedMembers: async () => [],
+      foreignMembers: async () => [],
       async guard(options, run) {
         if (options.hosts !== 'none') await (await import('./guard.ts')).checkInstallation(plan, options);
         return run();
       },
-      async diagnose(_dir, silent) {
+      requireOwnSecret: async (dir) => (await import('./guard.ts')).requireOwnSecret(plan, dir),
+      updateSecret: (dir) => updateSecret(plan, dir),
+      async findPodFaults(silent) {
         if (silent.length === 0) return [];
         const { objects = [] } = await getObjects(
           plan,
@@ -180,10 +169,6 @@ export function statefulSetRuntime(plan: Plan): Runtime {
         );
         return podFaults(plan, silent, objects);
       },
-      updateBundle: (dir) => updateSecret(plan, dir),
-      requireOwnMembers() {},
-      describeCrlCopies: async () => [],
-      foreignMembers: async () => [],
     },
     texts,
   };

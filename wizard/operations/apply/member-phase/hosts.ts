@@ -5,7 +5,8 @@ import type { ApplyStep } from '../../../artifacts/apply.ts';
 import { recordApplied } from '../../../dir/record-write.ts';
 import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
 import type { MemberFacts, RolloutStep } from '../../../members/runtime/driver.ts';
-import type { PendingChange } from '../../../members/runtime/runtime.ts';
+import { type PendingChange, pendingUploads } from '../../../members/runtime/runtime.ts';
+import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { Member } from '../../../plan/plan.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
@@ -59,11 +60,12 @@ interface DirState {
 }
 
 async function readDirState(
-  { plan, dir, runtime }: Workspace,
+  workspace: Workspace,
   steps: readonly ApplyStep[],
   added: readonly Member[],
 ): Promise<DirState> {
-  const pending = await runtime.driver.pendingChanges(dir);
+  const { plan } = workspace;
+  const pending = await pendingUploads(workspace);
   const names = plan.members.map(({ name }) => name).filter((name) => !added.some((member) => member.name === name));
   const among = (changes: readonly PendingChange[], name: string): boolean =>
     changes.some(({ member }) => member === name) || stepsOfMember(steps, name).length > 0;
@@ -89,7 +91,7 @@ function uploadsTo(
     ...otherFiles.filter((file) => file.member === member.name).map(({ path }) => path),
     ...unrenderedFiles(workspace, steps, member),
   ];
-  const { toolsLink } = workspace.runtime.layout.hostLayout();
+  const { toolsLink } = hostLayoutFor(workspace.plan);
   const names = paths.map((path) => (path === toolsLink ? path : basename(path)));
   return names.length === 0 ? [] : [{ member: member.name, files: [...new Set(names)].sort() }];
 }

@@ -11,7 +11,7 @@ import type { MemberPhase } from './phase.ts';
 export async function memberPhaseOf({ dir, runtime: { driver } }: Workspace, live: LiveMembers): Promise<MemberPhase> {
   const manager = await driver.manager(dir);
   if (manager === 'local') return localMembers;
-  const isNew = driver.control === 'ssh' && live.serving.length === 0;
+  const isNew = driver.kind === 'ssh' && live.serving.length === 0;
   const isOwn = (manager === 'ssh' || isNew) && (await driver.foreignMembers(dir)).length === 0;
   return isOwn ? (await import('./hosts.ts')).hostMembers : manualMembers;
 }

@@ -6,7 +6,7 @@ import { parseAllDocuments } from 'yaml';
 import { memberTree } from '../../../dir/layout.ts';
 import { listedCas, memberTrustOf } from '../../../dir/trusted-cas.ts';
 import { engineFor } from '../../../members/engine/engines.ts';
-import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { hostLayoutFor, runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { compareSettings } from '../../../members/runtime/setting-changes.ts';
 import { findPlanField, formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.ts';
 import { entryPath } from '../../../plan/differences.ts';
@@ -44,10 +44,10 @@ const renderPodTemplate = memoizeRecent((manifests: string): string => {
 function renderStartFiles(plan: Plan, member: Member): ReadonlyMap<string, string> {
   const { layout } = runtimeFor(plan);
   if (plan.cluster.run === 'statefulset')
-    return new Map(layout.clusterFiles?.().map(({ path, content }) => [path, renderPodTemplate(content)]));
+    return new Map(layout.clusterFiles().map(({ path, content }) => [path, renderPodTemplate(content)]));
   const files = layout.files(member, anyDir);
   if (!runsOnHosts(plan)) return new Map(files.map(({ path, content }) => [path, content]));
-  const { hostPath, startFiles } = layout.hostLayout();
+  const { hostPath, startFiles } = hostLayoutFor(plan);
   const onHost = files.map(
     ({ path, content }) => [hostPath(relative(memberTree(member.name), path)), content] as const,
   );

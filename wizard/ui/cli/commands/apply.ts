@@ -50,10 +50,10 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
     listsConnections: given.restart !== false,
   };
   const namesRelease = Object.values(release).some(Boolean);
-  const { control } = workspace.runtime.driver;
-  if (namesRelease && control !== 'ssh')
+  const { kind } = workspace.runtime.driver;
+  if (namesRelease && kind !== 'ssh')
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
-  if (options.allowsDowngrade && control !== 'ssh' && (control === 'none' || workspace.plan.cluster.engine !== 'etcd'))
+  if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))
     terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
   const planned = await planApply(workspace, options);
   if (planned.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');

@@ -6,6 +6,7 @@ import { findRevokedUsersAndMembers } from '../../../dir/revoked-holders.ts';
 import { silentReporter } from '../../../dir/session.ts';
 import type { InstallerRelease } from '../../../members/packaging/release.ts';
 import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
+import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
 import type { DeployPlanOptions } from '../../../operations/apply/deploy.ts';
 import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.ts';
@@ -93,7 +94,8 @@ async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJs
     throw usageError('deploy is for servers, and these members run on this machine', steps);
   }
   if (!isKubeadmRestore) {
-    workspace.runtime.layout.hostLayout();
+    // This refuses members that do not run on hosts.
+    hostLayoutFor(plan);
     await requireCa(workspace);
   }
   const members = selectMembersByName(plan, given.members ?? []);
@@ -192,8 +194,8 @@ async function remove(
         ? given.data === true
         : confirmChange(`Delete the data of ${names} as well? This can't be undone.`),
   });
-  const { plan, runtime } = workspace;
-  const folders = new Set(members.map(runtime.layout.hostLayout().dataFolder));
+  const { plan } = workspace;
+  const folders = new Set(members.map(hostLayoutFor(plan).dataFolder));
   const notes = [hasGone ? 'deleted the data' : `the data is still in ${[...folders].join(', ')} on each host`];
   if (hasHostUpkeep(plan))
     notes.push(

@@ -3,6 +3,8 @@
 import { join } from 'node:path';
 import { membersFolder } from '../../../dir/layout.ts';
 import { installerHint, writeInstallersWords } from '../../../members/runtime/installer-hints.ts';
+import { canStartMembers } from '../../../members/runtime/runtime.ts';
+import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { findOutdatedInstallers, findWrittenInstallers } from '../../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { PendingChanges } from '../../../operations/apply/changes.ts';
@@ -22,11 +24,11 @@ export function suggestRunningInstallers(terminal: Terminal, members: readonly M
 }
 
 /** Returns the command that writes all installers, with the release of those in DIR if it has any. */
-async function writeCommand(terminal: Terminal, { dir, runtime }: Workspace, isFirst: boolean): Promise<string> {
+async function writeCommand(terminal: Terminal, { plan, dir }: Workspace, isFirst: boolean): Promise<string> {
   const installers = await findWrittenInstallers(dir);
   const earlier = installers.find(({ isOutdated }) => isOutdated) ?? installers[0];
   if (earlier !== undefined) return renderCommand(writeInstallersWords(terminal.path(earlier.folder), earlier.release));
-  const options = isFirst ? runtime.layout.hostLayout().installSteps().firstOptions : [];
+  const options = isFirst ? hostLayoutFor(plan).installSteps().firstOptions : [];
   return command('deploy --script', terminal.path(join(dir, membersFolder)), ...options);
 }
 
@@ -59,7 +61,7 @@ export async function warnOfOutdatedInstallers(terminal: Terminal, dir: string):
 export async function suggestStart(terminal: Terminal, workspace: Workspace): Promise<void> {
   const { plan, dir, runtime } = workspace;
   if (!isFilesOnly(plan)) {
-    const isOwn = runtime.driver.control !== 'none';
+    const isOwn = canStartMembers(runtime.driver);
     const line = isOwn ? command('apply --live') : runtime.texts.deliver(dir);
     return line === undefined ? undefined : terminal.next(isOwn ? 'to start it' : 'to install the files', line);
   }

@@ -1,5 +1,6 @@
 import { alarmKinds, compactTo, currentRevision, defragmentSequentially } from '../../../members/client/maintenance.ts';
 import { respondingMembers } from '../../../members/client/survey.ts';
+import { canStartMembers } from '../../../members/runtime/runtime.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { selectMembersByName } from '../../../operations/deploy/deploy.ts';
 import { warnOfAlarms } from '../../../operations/start/alarms.ts';
@@ -63,13 +64,12 @@ export async function logsCommand(context: Context, given: Options<'logs'>): Pro
   await refuseOnHost(context);
   const plan = await readPlan(context);
   const members = selectMembersByName(plan, given.members ?? []);
-  const runtime = runtimeFor(plan);
-  const { readLog } = runtime.driver;
-  if (readLog === undefined || (await runtime.driver.manager(context.dir)) === 'user')
-    throw usageError('Quorate has not started these members', runtime.texts.restartMember());
+  const { driver, texts } = runtimeFor(plan);
+  if (!canStartMembers(driver) || (await driver.manager(context.dir)) === 'user')
+    throw usageError('Quorate has not started these members', texts.restartMember());
   let code: ExitCode = exitCodes.done;
   for (const member of members) {
-    const text = await readLog(context, member, lines).catch((error: unknown) => {
+    const text = await driver.readLog(context, member, lines).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;
       code = reportError(terminal, error);
       return '';

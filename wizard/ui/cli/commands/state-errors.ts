@@ -13,7 +13,8 @@ import { findPlan } from './plan-file.ts';
 async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<Error> {
   const notRunning = (what: string, hint: string): WizardError =>
     new WizardError('not-running', what, { cause: error, hint });
-  const [fault] = await runtimeFor(plan).driver.diagnose(dir, plan.members);
+  const { driver } = runtimeFor(plan);
+  const [fault] = driver.kind === 'local' ? await driver.diagnose(dir, plan.members) : [];
   if (fault?.command !== undefined) return notRunning(fault.why, fault.next);
   if (await isStopped(plan, dir))
     return notRunning(`${plan.cluster.name} is not running on this machine`, upCommandLine());

@@ -5,7 +5,7 @@ import { PkiError, readText } from '#pki';
 import { describeLostRecord, readRecord } from '../../../dir/applied-plan.ts';
 import { planFile } from '../../../dir/layout.ts';
 import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/plan-store.ts';
-import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { requireLocal } from '../../../members/runtime/runtimes.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
 import type { Call } from '../../../operations/steps/context.ts';
 import { runSteps } from '../../../operations/steps/steps.ts';
@@ -25,7 +25,7 @@ async function applyEdits(context: Context, given: Options<'up'>): Promise<boole
   const { applyAndReport, confirmChanges } = await import('./apply.ts');
   const { planApply } = await import('../../../operations/apply/apply.ts');
   const workspace = await readWorkspace(await withEditedPlan(context));
-  workspace.runtime.driver.requireLocal();
+  requireLocal(workspace.plan);
   const planned = await planApply(workspace, { starts: false });
   const asks = given.yes !== true;
   if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
@@ -84,7 +84,7 @@ async function mayWithdrawAccess({ dir, now }: Context): Promise<boolean> {
  */
 export async function offerPendingEdits(context: Context, given: Options<'up'>): Promise<boolean> {
   const { terminal, dir } = context;
-  runtimeFor(await readPlan(context)).driver.requireLocal();
+  requireLocal(await readPlan(context));
   const pending = await applyIfConfirmed(context, given).catch((error: unknown) => {
     const isAboutPlan = error instanceof PkiError || (error instanceof WizardError && error.code === 'plan-refused');
     if (given.yes === true || !isAboutPlan || !isBeforeWork()) throw error;

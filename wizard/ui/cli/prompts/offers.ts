@@ -4,7 +4,7 @@ import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import type { Plan } from '../../../plan/plan.ts';
 
 /** Whether the wizard starts the members itself; otherwise it offers to deploy them. */
-export const runsLocally = (plan: Plan): boolean => runtimeFor(plan).driver.control === 'processes';
+export const runsLocally = (plan: Plan): boolean => runtimeFor(plan).driver.kind === 'local';
 
 /**
  * Whether the wizard asks for a CA passphrase when the answers come from a file. It does not for local members:
@@ -13,4 +13,4 @@ export const runsLocally = (plan: Plan): boolean => runtimeFor(plan).driver.cont
 export const shouldEncryptCaKey = (plan: Plan): boolean => !runsLocally(plan) && plan.pki.key === undefined;
 
 /** Whether the wizard offers to install the members over SSH. */
-export const canDeployOverSsh = (plan: Plan): boolean => runtimeFor(plan).driver.control === 'ssh';
+export const canDeployOverSsh = (plan: Plan): boolean => runtimeFor(plan).driver.kind === 'ssh';

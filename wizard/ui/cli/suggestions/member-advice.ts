@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { quoteShellIfNeeded } from '#templates/shell';
 import { manifestFolder, planFile } from '../../../dir/layout.ts';
 import { commonLayout } from '../../../members/runtime/host-layout.ts';
-import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { kubectlCommand } from '../../../members/runtime/kubectl/kubectl.ts';
 import { urlHost } from '../../../plan/address.ts';
 import { nextMemberName, type Plan } from '../../../plan/plan.ts';
 import type { NextStep } from '../../../util/errors/hints.ts';
@@ -27,8 +27,6 @@ const forOwnMembers =
 
 const namedMembers = ({ operands }: Situation, { members }: Plan): readonly string[] =>
   members.map(({ name }) => name).filter((name) => operands.includes(name));
-
-const kubectlCommand = (plan: Plan): string => runtimeFor(plan).texts.kubectl ?? 'kubectl';
 
 const manifestMoves = {
   start: "put the member's manifest into /etc/kubernetes/manifests",

@@ -3,7 +3,7 @@
 import { defaultEtcdVersion } from '../../../members/engine/etcd-versions.ts';
 import { defaultNodeVersion } from '../../../members/packaging/node-versions.ts';
 import type { InstallerRelease } from '../../../members/packaging/release.ts';
-import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { editedValue } from '../../../plan/field-edits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { WizardError } from '../../../util/errors/errors.ts';
@@ -57,7 +57,7 @@ const plannedVersion = (answers: Answers): string =>
 export const installsQuorate = (plan: Plan): boolean =>
   plan.cluster.engine === 'included'
     ? plan.cluster.run === 'systemd' || plan.cluster.image === undefined
-    : runtimeFor(plan).layout.hostLayout().toolsRelease !== undefined;
+    : hostLayoutFor(plan).toolsRelease !== undefined;
 
 const versionQuestion = (answers: Answers, proposal: string): Question =>
   assumed(planQuestion(answers, 'etcd', 'Version of etcd', proposal));

@@ -1,6 +1,5 @@
 import { formatUserAccess } from '../../../access/format-access.ts';
 import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
-import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import {
   backupSettings,
   type EngineName,
@@ -69,9 +68,10 @@ export function summarizePlan(plan: Plan): readonly Fact[] {
   const { cluster, members } = plan;
   const tolerated = members.length - quorumSize(members.length);
   const size = `${pluralize(members.length, 'member')} ${runModeNames[cluster.run]}`;
-  const tolerance = runtimeFor(plan).layout.sharesAddresses
-    ? ''
-    : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
+  const tolerance =
+    plan.cluster.run === 'local'
+      ? ''
+      : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
   return [
     ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
     ['Members', ...memberLines(plan)],

@@ -1,8 +1,11 @@
 import type { RotationStage } from '../../../dir/rotation-stage.ts';
 import { snapshotName } from '../../../members/client/snapshot-save.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
+import { urlHost } from '../../../plan/address.ts';
 import { withMember } from '../../../plan/edit-text.ts';
-import { nextMemberName, type Plan } from '../../../plan/plan.ts';
+import { podMember } from '../../../plan/kubernetes-schema.ts';
+import { namespaceOf } from '../../../plan/namespace.ts';
+import { localPorts, nextMemberName, type Plan } from '../../../plan/plan.ts';
 import type { Finding } from '../../../util/errors/finding.ts';
 import { parseMemberLine } from '../../cli/prompts/member-line.ts';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.ts';
@@ -22,8 +25,12 @@ export interface ExistingCluster {
 
 /** Proposes a name and address for a new member. Empty for servers, whose addresses can't be guessed. */
 function nextMemberLine(plan: Plan): string {
-  const next = runtimeFor(plan).layout.nextMember?.();
-  return next === undefined ? '' : `${next.name ?? nextMemberName(plan)} ${next.address}`;
+  const { cluster, members } = plan;
+  if (cluster.run === 'local')
+    return `${nextMemberName(plan)} ${urlHost(members[0]?.host ?? '127.0.0.1')}:${localPorts(members.length).clientPort}`;
+  if (cluster.run !== 'statefulset') return '';
+  const { name, host } = podMember(cluster.name, namespaceOf(plan), members.length);
+  return `${name} ${host}`;
 }
 
 function memberTasks(plan: Plan): readonly MenuTask[] {

@@ -22,7 +22,7 @@ const portsTried = 20;
  */
 export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPlacement> {
   if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dir))) return {};
-  const host = runtimeFor(plan).layout.sharesAddresses ? undefined : ownPortalHost(plan);
+  const host = plan.cluster.run === 'local' ? undefined : ownPortalHost(plan);
   for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
     if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
   return { host };

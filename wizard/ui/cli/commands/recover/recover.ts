@@ -169,7 +169,9 @@ async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan
  * for a while, so the cluster can look healthy.
  */
 async function warnOfLowDisks(workspace: Workspace): Promise<void> {
-  const disks = await workspace.runtime.driver.openHostDisks?.(workspace);
+  const { driver } = workspace.runtime;
+  if (driver.kind !== 'ssh') return;
+  const disks = await driver.openHostDisks(workspace);
   for (const [member, free] of (await disks?.freeBytes()) ?? [])
     if (typeof free === 'number' && free < lowDiskBytes) workspace.report.warn(`${member}: ${describeLowDisk(free)}`);
 }
