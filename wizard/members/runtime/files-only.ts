@@ -52,7 +52,7 @@ function textsOf(texts: RuntimeTexts): RuntimeTexts {
  */
 export function filesOnlyRuntime(plan: Plan, layout: HostLayout): Runtime<FilesOnlyMembers> {
   const overSsh = sshRuntime(plan, layout);
-  const { guard, startedMembers, foreignMembers, forgetMembers } = overSsh.driver;
+  const { startedMembers, foreignMembers, forgetMembers } = overSsh.driver;
   const texts = textsOf(overSsh.texts);
   return {
     layout: { ...overSsh.layout, clusterFiles: () => [guideFile(plan, layout)] },
@@ -63,7 +63,6 @@ export function filesOnlyRuntime(plan: Plan, layout: HostLayout): Runtime<FilesO
       startedMembers,
       foreignMembers,
       forgetMembers,
-      guard: (options, run) => (options.hosts === 'deploy' ? guard(options, run) : run()),
     },
     texts,
   };

@@ -152,11 +152,6 @@ interface Members {
   startedMembers(dir: string): Promise<readonly string[]>;
   /** The adopted members that have not been taken over yet. */
   foreignMembers(dir: string): Promise<readonly string[]>;
-  /**
-   * Runs a command that can change the cluster, unless DIR is an outdated copy.
-   * @throws {@link WizardError} `stale-dir` if DIR is outdated, or `host-unfit` if the hosts trust another CA.
-   */
-  guard<Result>(options: GuardOptions, run: () => Promise<Result>): Promise<Result>;
 }
 
 /** Members that Quorate can start. */

@@ -6,7 +6,8 @@ import { readRecord } from '../../dir/applied-plan.ts';
 import { withLock } from '../../dir/lock.ts';
 import { restartRecord } from '../../dir/pid-files.ts';
 import { validPlan, withPendingEdits } from '../../dir/plan-store.ts';
-import { allowTunnels, runtimeFor } from '../../members/runtime/runtimes.ts';
+import { withNewestCopy } from '../../members/runtime/newest-copy.ts';
+import { allowTunnels } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { migrateDir } from '../migrations/dir-state.ts';
@@ -42,7 +43,7 @@ export const shareDir: Step = async (context, next) => {
   return withSharedDir(session, target, options, () => next(context));
 };
 
-/** Asks the runtime whether another copy of DIR has changed the cluster. Afterwards, hosts record DIR's generation. */
+/** Checks whether another copy of DIR has changed the cluster. Afterwards, hosts record DIR's generation. */
 export const refuseOutdatedCopy: Step = (context, next) => {
   const { session, call, target } = context;
   if (target === undefined) return next(context);
@@ -56,7 +57,7 @@ export const refuseOutdatedCopy: Step = (context, next) => {
     readPlan: () => validPlan(session),
     mayGrant: async () => (await import('./may-grant.ts')).mayGrantAccess(openWorkspace(session, target), call),
   };
-  return runtimeFor(target).driver.guard(options, () => next({ ...context, isChecked: call.hosts !== 'none' }));
+  return withNewestCopy(target, options, () => next({ ...context, isChecked: call.hosts !== 'none' }));
 };
 
 export const migrate = before(async ({ session, target }) => {

@@ -51,7 +51,6 @@ export function externalRuntime(plan: Plan): Runtime<ExternalMembers> {
       manager: async () => 'user',
       startedMembers: async () => [],
       foreignMembers: async () => plan.members.map(({ name }) => name),
-      guard: (_options, run) => run(),
     },
     texts: textsOf(kubeadm),
   };

@@ -47,11 +47,6 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
 
 const driverOf = (plan: Plan, layout: HostLayout): SshMembers => ({
   kind: 'ssh',
-  async guard(options, run) {
-    // Hosts that were set up by scripts or by hand may have no SSH.
-    const usesSsh = options.hosts === 'deploy' || (options.hosts !== 'none' && (await isDeployed(options.dir)));
-    return usesSsh ? (await import('./generations.ts')).withHostsChecked({ ...options, plan, layout }, run) : run();
-  },
   manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
   pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
   openSharedHosts: async (session) => (await import('./shared-dir.ts')).sharedHosts({ ...session, plan, layout }),

@@ -15,7 +15,6 @@ import { settingsFile } from '../member-settings.ts';
 import { checkPorts } from '../ports.ts';
 import type { LocalMembers, MemberLayout, Runtime, RuntimeTexts } from '../runtime.ts';
 import { moveIntoDirHint } from './adopted.ts';
-import { rejectIfCopyIsRunning } from './copies.ts';
 import { DataFolder } from './data-folder.ts';
 import { startEndDateProcess } from './end-date-process.ts';
 import { refuseIgnoredSettings } from './ignored-settings.ts';
@@ -73,10 +72,6 @@ function driverOf(plan: Plan): LocalMembers {
 
   return {
     kind: 'local',
-    async guard({ dir }, run) {
-      await rejectIfCopyIsRunning(plan, dir);
-      return run();
-    },
     async manager(dir) {
       // Ignore a damaged state.json here, because logs and restores have to work without it.
       if (!(await isAdopted(dir).catch(() => false))) return 'local';

@@ -155,10 +155,6 @@ export function statefulSetRuntime(plan: Plan): Runtime<StatefulSetMembers> {
       manager: async () => 'user',
       startedMembers: async () => [],
       foreignMembers: async () => [],
-      async guard(options, run) {
-        if (options.hosts !== 'none') await (await import('./guard.ts')).checkInstallation(plan, options);
-        return run();
-      },
       requireOwnSecret: async (dir) => (await import('./guard.ts')).requireOwnSecret(plan, dir),
       updateSecret: (dir) => updateSecret(plan, dir),
       async findPodFaults(silent) {
