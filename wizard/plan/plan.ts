@@ -48,6 +48,10 @@ export const backupSettings = ({ upkeep }: Plan) => ({ keep: 14, everyHours: 24,
 export const isFilesOnly = ({ cluster }: Plan): boolean =>
   cluster.filesOnly === true && (cluster.run === 'systemd' || cluster.run === 'static-pod');
 
+/** Where kubeadm keeps its files on each host, if it runs the members. */
+export const kubeadmOf = ({ cluster }: Plan): Plan['cluster']['kubeadm'] =>
+  cluster.run === 'external' ? cluster.kubeadm : undefined;
+
 export const hasHostUpkeep = ({ upkeep }: Plan): boolean => upkeep?.onHosts === true;
 
 /** The age keys that backups are encrypted to before they leave their machine; none if they are not encrypted. */

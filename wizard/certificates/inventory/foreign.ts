@@ -5,7 +5,7 @@ import { needsCaImport } from '../../artifacts/missing-ca.ts';
 import { controlPlaneCopiesInUse, manualCopyHost } from '../../dir/control-plane.ts';
 import { openRootShell, type RootShell, readHostFiles } from '../../members/runtime/ssh/root-shell.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import type { Member } from '../../plan/plan.ts';
+import { kubeadmOf, type Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { type Observation, parseValidity } from '../due.ts';
@@ -40,8 +40,8 @@ export async function observeForeignMember(
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
   const { plan, dir, signal } = workspace;
-  const { layout, texts } = workspace.runtime;
-  const folder = layout.kubeadmPki;
+  const { texts } = workspace.runtime;
+  const folder = kubeadmOf(plan)?.pki;
   const ownWay = folder === undefined ? texts.deliver(dir) : command('cert renew --yes');
   const otherWay =
     folder === undefined ? 'renew it with the tool that issued it' : `on ${member.name}: kubeadm certs renew all`;

@@ -120,10 +120,6 @@ export interface MemberLayout {
   readonly machines: readonly string[];
   /** Whether DIR has the members' certificates and settings. It does not if another tool runs them. */
   readonly hasMemberFiles: boolean;
-  /**
-   * The folder on each host in which Quorate renews kubeadm's certificates. If it is set, `deploy --restore` works too.
-   */
-  readonly kubeadmPki?: string;
   /** Returns the generated files that belong to the whole cluster rather than to one member. */
   clusterFiles(): readonly RuntimeFile[];
   /** The member's ETCD_* variables, which both engines read. */

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert';
 import type { Session } from '../../dir/session.ts';
-import { isFilesOnly, type Plan, type RunMode } from '../../plan/plan.ts';
+import { isFilesOnly, kubeadmOf, type Plan, type RunMode } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { usageError } from '../../util/errors/usage.ts';
@@ -74,11 +74,12 @@ export async function openRollout(
   request: RolloutRequest,
 ): Promise<RolloutDriver> {
   const { plan } = site;
-  const { run, kubeadm } = plan.cluster;
+  const { run } = plan.cluster;
   if (run === 'local') return new (await import('./local/driver.ts')).LocalDriver(site, plan, request);
   if (run === 'systemd' || run === 'static-pod')
     return new (await import('./hosts/driver.ts')).HostDriver({ ...site, layout: hostLayoutFor(plan) }, request);
-  assert(run === 'external' && kubeadm, 'members that are not managed have no rollouts');
+  const kubeadm = kubeadmOf(plan);
+  assert(kubeadm, 'members that are not managed have no rollouts');
   return new (await import('./external/kubeadm-driver.ts')).KubeadmDriver(site, kubeadm.manifests, request);
 }
 

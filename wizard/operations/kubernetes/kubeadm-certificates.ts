@@ -19,7 +19,7 @@ import { withDirAuthority } from '../../dir/authority.ts';
 import { pkiFolder } from '../../dir/layout.ts';
 import { openRootShell, writeHostFiles } from '../../members/runtime/ssh/root-shell.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import type { Member } from '../../plan/plan.ts';
+import { kubeadmOf, type Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { retry } from '../../util/poll.ts';
 
@@ -71,8 +71,8 @@ export async function renewKubeadmCertificates(
   member: Member,
   days: number,
 ): Promise<readonly RenewedHostCertificate[]> {
-  const { plan, runtime, signal } = workspace;
-  const folder = runtime.layout.kubeadmPki;
+  const { plan, signal } = workspace;
+  const folder = kubeadmOf(plan)?.pki;
   assert(folder, 'kubeadm runs the members');
   await requireCa(workspace);
   const shell = await openRootShell(plan, member, workspace);

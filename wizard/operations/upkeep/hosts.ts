@@ -7,7 +7,7 @@ import { withLock } from '../../dir/lock.ts';
 import { deliverChanges } from '../../members/rollout/deliver.ts';
 import { pendingUploads } from '../../members/runtime/runtime.ts';
 import { openRollout } from '../../members/runtime/runtimes.ts';
-import type { Member } from '../../plan/plan.ts';
+import { kubeadmOf, type Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { deliverToControlPlane } from '../kubernetes/control-plane.ts';
 import { renewKubeadmCertificates } from '../kubernetes/kubeadm-certificates.ts';
@@ -66,9 +66,7 @@ async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
   const inventory = await collectInventory(workspace, { only: 'live', mayAsk: true });
   const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
   const renewable =
-    runtime.layout.kubeadmPki === undefined
-      ? []
-      : inUse.filter((each) => needsRenewal(each) && each.renewedBy === 'upkeep');
+    kubeadmOf(plan) === undefined ? [] : inUse.filter((each) => needsRenewal(each) && each.renewedBy === 'upkeep');
   const renewed = new Set<Member | undefined>();
   for (const member of new Set(renewable.flatMap((each) => each.member ?? []))) {
     try {

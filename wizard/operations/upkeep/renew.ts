@@ -21,7 +21,7 @@ import { findValidWithKey } from '../../certificates/revoking.ts';
 import { withDirLedgers } from '../../dir/authority.ts';
 import { kitFiles } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import { kitUsersOf, type Member } from '../../plan/plan.ts';
+import { kitUsersOf, kubeadmOf, type Member } from '../../plan/plan.ts';
 import { usageError } from '../../util/errors/usage.ts';
 import type { RenewedHostCertificate } from '../kubernetes/kubeadm-certificates.ts';
 
@@ -114,8 +114,7 @@ async function refuseOtherKind(workspace: Workspace, name: string): Promise<void
   throw usageError(`cert renew can't renew ${name}${why}`, other.next);
 }
 
-const kubeadmMembers = ({ plan, runtime }: Workspace): readonly Member[] =>
-  runtime.layout.kubeadmPki === undefined ? [] : plan.members;
+const kubeadmMembers = ({ plan }: Workspace): readonly Member[] => (kubeadmOf(plan) === undefined ? [] : plan.members);
 
 /** Whether a certificate name, `MEMBER` or `MEMBER/PROFILE`, refers to this member. */
 const isOfMember = (name: string, member: Member): boolean => name.split('/')[0] === member.name;

@@ -36,7 +36,6 @@ export function externalRuntime(plan: Plan): Runtime<ExternalMembers> {
   const planEdit = `set cluster.run to systemd${kubeadm ? ' and delete cluster.kubeadm' : ''}`;
   return {
     layout: {
-      ...(kubeadm && { kubeadmPki: kubeadm.pki }),
       machines: [...plan.members.map(({ host }) => host), hostname()],
       hasMemberFiles: false,
       settings: () => ({}),

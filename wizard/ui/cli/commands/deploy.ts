@@ -19,8 +19,7 @@ import {
 } from '../../../operations/deploy/deploy.ts';
 import { recoverRevocationsFromCrl, recoverRevocationsFromHosts } from '../../../operations/deploy/recover.ts';
 import { formatFields } from '../../../plan/differences.ts';
-import type { Member } from '../../../plan/plan.ts';
-import { hasHostUpkeep, type Plan, rootUserAndRole } from '../../../plan/plan.ts';
+import { hasHostUpkeep, kubeadmOf, type Member, type Plan, rootUserAndRole } from '../../../plan/plan.ts';
 import { planSchema } from '../../../plan/schema.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
@@ -84,8 +83,7 @@ async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJs
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   // For an etcd that kubeadm manages, `deploy` supports only a restore.
-  const isKubeadmRestore =
-    workspace.runtime.layout.kubeadmPki !== undefined && given.restore === true && given.restart !== true;
+  const isKubeadmRestore = kubeadmOf(plan) !== undefined && given.restore === true && given.restart !== true;
   if ((given.remove || given.restart) && plan.cluster.run === 'local') {
     const names = given.members ?? [];
     const steps = given.remove

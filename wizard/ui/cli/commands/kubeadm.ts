@@ -6,6 +6,7 @@ import { openWorkspace } from '../../../members/workspace.ts';
 import { copyToControlPlaneHint, uploadToControlPlane } from '../../../operations/kubernetes/bundles.ts';
 import { addControlPlane } from '../../../operations/kubernetes/control-plane.ts';
 import { apiServerUser } from '../../../plan/applications.ts';
+import { kubeadmOf } from '../../../plan/plan.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import type { Options } from '../catalogue/options.ts';
@@ -21,7 +22,7 @@ export async function kubeadmCommand(
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
     throw usageError(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
-  if (runtimeFor(await readPlan(context)).layout.kubeadmPki !== undefined)
+  if (kubeadmOf(await readPlan(context)) !== undefined)
     throw usageError(
       'kubeadm runs this etcd, so its API servers have their certificates',
       `${command('user add', apiServerUser, '--role', 'root')} keeps their access when auth is enabled`,
