@@ -10,6 +10,7 @@ import { describeReleaseChanges } from '../../../../wizard/members/runtime/hosts
 import { ReleaseResolver } from '../../../../wizard/members/runtime/hosts/releases.ts';
 import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import { defaultPlan, type Plan } from '../../../../wizard/plan/plan.ts';
+import { Downloads } from '../../../../wizard/util/cached.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 
 const { version, codeId } = ownCode();
@@ -40,6 +41,7 @@ async function resolve(t: ExecutionContext, fields: Partial<Plan['cluster']>, re
     layout,
     signal: new AbortController().signal,
     report: silentReporter,
+    downloads: new Downloads(),
   };
   const release = await new ReleaseResolver(context as HostContext, {}, [peer, target]).forMember(target);
   return { release, fetched };
