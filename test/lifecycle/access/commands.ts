@@ -7,6 +7,7 @@ import {
   employee,
   endSecrets,
   grantableRights,
+  heldBy,
   isValid,
   type Model,
   outsider,
@@ -97,7 +98,8 @@ const secretCommands = {
     variants: ['no-restart', 'silent'],
     choices: (model) => combine(users(model)),
     effect: (model, [user = '']) => endSecrets(model, user),
-    mayRefuse: ({ hasEdits }) => hasEdits,
+    // A user whose roles have all ended gets no invitation.
+    mayRefuse: (model, [user = '']) => model.hasEdits || (model.ownKeys.has(user) && heldBy(model, user).size === 0),
     line: (_, [user = '']) => ['user', 'reset', user],
     handOver: (world, [user = ''], printed) => world.portal.keepInvitation(user, printed),
   },
