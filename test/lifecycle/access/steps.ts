@@ -89,7 +89,9 @@ async function takeCommand(world: World, command: Command, step: AccessStep, isA
   const mayFail = isAgain || hasReasonToFail(world, command, step);
   const records = await administrator.readRecords();
   const { output, wasInterrupted } = await runAmongClients(world, command, step, [...before, ...after]);
-  const hasChanged = records !== (await administrator.readRecords());
+  // A command that refuses may still have copied the portal's events into the history.
+  const hasRefused = !wasInterrupted && output.stderr.includes('; nothing was changed');
+  const hasChanged = !hasRefused && records !== (await administrator.readRecords());
   const ending = endingOf(output, hasChanged, !world.model.isRunning && !command.startsMembers);
   const mayRemain = ending === 'remaining' && step.args.includes('unconfirmed');
   if (ending !== 'done' && !mayFail && !mayRemain)
