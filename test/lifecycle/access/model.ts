@@ -156,9 +156,10 @@ export function revokeRole(model: Model, user: string, role: string): void {
 }
 
 /** A grant without a date moves no date, and gives a temporary user nothing that outlasts their other roles. */
-export function impliedDate({ applied }: Model, user: string, grant: string): number {
+export function impliedDate({ applied, byHand }: Model, user: string, grant: string): number {
   const grants = applied.users.get(user) ?? new Map<string, number>();
-  return grants.get(grant) ?? (grants.size === 0 ? never : Math.max(...grants.values()));
+  const hasDirectRole = [...(byHand.get(user)?.values() ?? [])].includes(true);
+  return grants.get(grant) ?? (grants.size === 0 || hasDirectRole ? never : Math.max(...grants.values()));
 }
 
 /** The hour until which a plan gives a user a right, apart from the role root. */
