@@ -32,6 +32,8 @@ export const otherSequences: Sequences = {
     'included 1 portal: sign-in read:c; approve-role write:c 1h kill@6',
   'a reset gives a kit to a user whose revoked certificate a rotation has left out':
     'included 1: revoke-cert ann superseded; rotate; finish; reset ann',
+  'a repeated revocation replaces the password that a silent member has kept':
+    'included 1: passwd ann; revoke-cert ann key-compromise silent',
   'a role that is granted again while stopped survives a restore':
     'included 1: revoke ann red; edit-grant ann red 1h; down; apply-stopped; restore',
 };
