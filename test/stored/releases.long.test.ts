@@ -22,7 +22,7 @@ async function checkStore(t: ExecutionContext, site: Site, release: string, { ac
 async function checkPortal(t: ExecutionContext, site: Site, { link, code }: NonNullable<Facts['invitation']>) {
   await site.runOk('quorate user renew kits/invited', 'sh kits/invited/renew.sh');
   t.true(await writes(site, 'invited', 'kits/invited'));
-  t.regex((await site.run('quorate user renew kits/left')).stderr, /^error: .*has ended your access/m);
+  t.regex((await site.run('quorate user renew kits/left')).stderr, /^error: .*(has ended your access|was revoked)/m);
   await site.runOk(`CODE='${code}' quorate join '${link}' --code-env CODE --out kits/late`);
   t.true(await writes(site, 'late', 'kits/late'));
   const accounts = site.at('quorate/portal-state/accounts');
