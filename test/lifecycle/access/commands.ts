@@ -153,6 +153,7 @@ const secretCommands = {
     choices: ({ rotation, isRunning }) => when(isRunning && rotation === undefined, [[], ['new-keys']]),
     effect(model, [newKeys]) {
       model.rotation ??= { step: model.step, ends: newKeys ? ['certificate', 'password'] : ['certificate'] };
+      if (newKeys) for (const user of model.ownKeys) endSecrets(model, user, ['invitation']);
     },
     line: (_, [newKeys]) => ['cert', 'rotate-ca', ...(newKeys ? ['--new-keys'] : [])],
   },

@@ -124,7 +124,9 @@ export const allows = (model: Model, secret: Secret, right: string): boolean =>
   (secret.user === 'root' ||
     [...heldBy(model, secret.user).keys()].some((grant) => rightsOf(model.applied, grant).includes(right)));
 
-export const canRenew = ({ ended }: Model): boolean => !ended.has(`certificate ${employee}`);
+/** With new keys, the portal renews no earlier kit. */
+export const canRenew = ({ ended, rotation }: Model): boolean =>
+  !ended.has(`certificate ${employee}`) && rotation?.ends.includes('password') !== true;
 
 export function endSecrets(
   model: Model,
