@@ -63,11 +63,11 @@ class PlanAccess {
     return itemsOf(this.roles.get(role)?.permissions).map(rightsIn).reduce(unionPermissions, noPermissions);
   }
 
-  /** What a holder may do until at least `end`. */
-  rightsUntil(path: string, end: Temporal.Instant): EffectivePermissions {
+  /** What a holder may do until at least `end`, without the role `except`. */
+  rightsUntil(path: string, end: Temporal.Instant, except?: string): EffectivePermissions {
     const holder = this.holders.get(path);
     return rolesOf(holder)
-      .filter((role) => !endsBefore(endOfRole(holder, role), end))
+      .filter((role) => role !== except && !endsBefore(endOfRole(holder, role), end))
       .map((role) => this.rightsOf(role))
       .reduce(unionPermissions, noPermissions);
   }
@@ -144,9 +144,12 @@ class Withdrawal {
 
   /** Whether the role is new, and none of its holders would lose applied access together with these permissions. */
   #isOnlyPending(role: string, permissions: EffectivePermissions): boolean {
-    const needsThem = ([path, holder]: readonly [string, Fields]): boolean =>
-      rolesOf(holder).includes(role) &&
-      !isEmpty(intersectPermissions(this.#ours.rightsUntil(path, endOfRole(holder, role)), permissions));
+    const needsThem = ([path, holder]: readonly [string, Fields]): boolean => {
+      if (!rolesOf(holder).includes(role)) return false;
+      const end = endOfRole(holder, role);
+      const applied = intersectPermissions(this.#ours.rightsUntil(path, end), permissions);
+      return !coversPermissions(this.#merged.rightsUntil(path, end, role), applied);
+    };
     return !this.#ours.roles.has(role) && ![...this.#merged.holders].some(needsThem);
   }
 

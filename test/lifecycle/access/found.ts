@@ -34,6 +34,8 @@ export const otherSequences: Sequences = {
     'included 1: revoke-cert ann superseded; rotate; finish; reset ann',
   'a repeated revocation replaces the password that a silent member has kept':
     'included 1: passwd ann; revoke-cert ann key-compromise silent',
+  'a renamed role loses a permission, and not a holder, if another holder has that permission twice':
+    'included 1: add cy blue -; role-grant trail read:b; edit-rename blue; role-revoke blue read:b; apply',
   'a role that is granted again while stopped survives a restore':
     'included 1: revoke ann red; edit-grant ann red 1h; down; apply-stopped; restore',
 };
