@@ -52,6 +52,8 @@ export interface Model {
   readonly ended: Map<string, number>;
   /** By user, the latest date of the temporary roles that they have lost last. */
   readonly lostDates: Map<string, number>;
+  /** The rights whose role `--like` has given to a second user. A later grant shortens no shared role. */
+  readonly copiedRights: Set<string>;
   /** By user, the last step that has issued a further certificate. */
   readonly issued: Map<string, number>;
   /** `KIND USER STEP` of the secrets that were revoked by their serial numbers. */
@@ -91,6 +93,7 @@ export const initialModel = (hasPortal: boolean): Model => ({
   isOutsiderRemoved: false,
   ended: new Map(),
   lostDates: new Map(),
+  copiedRights: new Set(),
   issued: new Map(),
   revokedAlone: new Set(),
   group: undefined,

@@ -125,6 +125,7 @@ export const userCommands = {
       ),
     effect(model, [user = '', other = '', date = '']) {
       const limit = hourOf(model, date) ?? never;
+      for (const grant of heldBy(model, other).keys()) if (isRight(grant)) model.copiedRights.add(grant);
       addUser(
         model,
         user,
@@ -208,7 +209,13 @@ export const userCommands = {
     variants: ['library'],
     choices: (model) => combine(users(model), grantLists(model), dates),
     effect: granting(impliedDate),
-    otherEffect: granting(dateOfSuspended),
+    otherEffect(model, args) {
+      const [user = '', list = ''] = args;
+      const shared = model.copiedRights.has(list) ? grantsOf(model, user).get(list) : undefined;
+      granting(dateOfSuspended)(model, args);
+      if (shared !== undefined && shared > (grantsOf(model, user).get(list) ?? never))
+        grantRole(model, user, list, shared);
+    },
     mayRefuse: (model, [user = '', list = '', date]) =>
       date === '-' &&
       list.split('+').some((grant) => [impliedDate, dateOfSuspended].some((of) => of(model, user, grant) < model.hour)),
