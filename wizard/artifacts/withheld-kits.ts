@@ -6,10 +6,10 @@ import { ClusterError } from '#cluster';
 import { pathExists } from '#pki';
 import { hasAdminFiles } from '../dir/admin-files.ts';
 import { expectsAuth, startsWithAuth } from '../dir/auth-state.ts';
-import { isRunRecorded } from '../dir/has-run.ts';
 import { kitFiles, kitFolder } from '../dir/layout.ts';
 import { isUnavailable, withRootClient } from '../members/client/client.ts';
 import { responseTimeoutMs } from '../members/client/health.ts';
+import { readStage } from '../members/runtime/stage.ts';
 import type { Workspace } from '../members/workspace.ts';
 import { certificateLimit } from '../plan/enforcer.ts';
 import { kitUsersOf, type Plan, rootUserAndRole, type User } from '../plan/plan.ts';
@@ -61,7 +61,7 @@ export function omitWithheldKits(artifacts: readonly Artifact[], names: readonly
 
 /** Asks the store whether auth is enabled. Undefined if it does not respond, or has never been started. */
 export async function askWhetherAuthIsOn({ plan, dir, signal, runtime }: Workspace): Promise<boolean | undefined> {
-  const hasStarted = (await runtime.driver.startedMembers(dir)).length > 0 || (await isRunRecorded(dir));
+  const hasStarted = (await readStage({ dir, runtime })) === 'started';
   if (!(await hasAdminFiles(dir)) || (!hasStarted && (await startsWithAuth(plan, dir)))) return undefined;
   try {
     const options = { signal, timeoutMs: responseTimeoutMs };

@@ -25,7 +25,7 @@ export interface DesiredState {
   /** Replaces the member list in the settings of a member that joins. */
   readonly initialCluster?: string | undefined;
   /** Whether Quorate has never started a member of this cluster. */
-  readonly isNewCluster: boolean;
+  readonly isFirstDeployment: boolean;
   /** Whether members that are not changed have to be healthy too. */
   readonly verifiesAll: boolean;
 }

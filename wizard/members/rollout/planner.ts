@@ -99,7 +99,9 @@ export function planRollout(
   const hadQuorum = quorum.exists;
   // Members marked as joining belonged to a cluster that no longer exists.
   const foundsCluster =
-    desired.isNewCluster && !hadQuorum && candidates.every(({ host, restoresData }) => !host.hasData && !restoresData);
+    desired.isFirstDeployment &&
+    !hadQuorum &&
+    candidates.every(({ host, restoresData }) => !host.hasData && !restoresData);
   // A release has to run on every host before any member switches to it.
   const isComplete = candidates.length === desired.members.length;
   const scopes = isComplete ? allowed : new Set([...allowed].filter((scope) => scope !== 'version'));

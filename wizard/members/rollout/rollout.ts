@@ -105,7 +105,7 @@ async function planAndExecute(
     restart: request.restart,
     startsStopped: request.startsStopped,
     initialCluster: request.initialCluster,
-    isNewCluster: driver.kind === 'hosts' && (await driver.isNewCluster()),
+    isFirstDeployment: driver.kind === 'hosts' && (await driver.isFirstDeployment()),
     verifiesAll: isDeployment,
   };
   // Certificates also have to reach the members of a cluster that does not respond.

@@ -242,7 +242,7 @@ export interface LocalRollout extends OwnDriver {
 export interface HostRollout extends OwnDriver {
   readonly kind: 'hosts';
   /** Whether Quorate has never started a member of this cluster. */
-  isNewCluster(): Promise<boolean>;
+  isFirstDeployment(): Promise<boolean>;
   /** Called before the first step that changes a member. */
   begin(): Promise<void>;
   /** Waits until the service manager also considers a healthy member started, and rejects if it does not. */

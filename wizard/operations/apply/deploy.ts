@@ -28,7 +28,7 @@ import { deployWithTakeover } from '../takeover/takeover.ts';
 import { checkEdits } from './apply.ts';
 import type { AuthOptions, BootstrapResult } from './auth-review.ts';
 import { startAuthReview } from './auth-review.ts';
-import { needsOnlyFiles } from './idle.ts';
+import { leavesEdits } from './idle.ts';
 import type { CheckOptions } from './member-phase/check-first.ts';
 import { checkHostsFirst } from './member-phase/check-first.ts';
 import { hostMembers } from './member-phase/hosts.ts';
@@ -67,7 +67,7 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
   const revoke = await checkDeployment(workspace, options);
   if (options.dryRun === true) return workspace;
   if (revoke.length > 0) await options.reviewRevocations(revoke);
-  const endsWithFiles = await needsOnlyFiles(workspace);
+  const endsWithFiles = !(await leavesEdits(workspace));
   const written = (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
   // If only outdated generated files kept DIR from getting a record, they match now.
   await restoreRecord(written);

@@ -22,6 +22,7 @@ import { unlockCa, withDirLedger, withDirLedgers } from '../../dir/authority.ts'
 import { pkiFolder } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
 import { secondTrustedCaDir } from '../../dir/rotation-stage.ts';
+import { isNew, readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateOwner } from '../../plan/gateway-certificate.ts';
 import { usersOf } from '../../plan/plan.ts';
@@ -29,7 +30,6 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { beginWork } from '../../util/errors/work.ts';
 import { describeMemberCertificate, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.ts';
-import { mayHaveRun } from '../member-state/has-run.ts';
 import { certificatesIssuedTo, certificatesSharedWithMembers, validUserCertificates } from './certificates.ts';
 import { nameOwnedError, ownersOutsidePlan, refuseLookAlikes } from './name-owner.ts';
 import { checkPortalRecords } from './portal-records.ts';
@@ -60,7 +60,7 @@ export async function oweForCertificates(
   entries: readonly LedgerEntry[],
 ): Promise<void> {
   const users = [...new Set([...names, ...entries.map(certificateOwner)])];
-  if (users.length === 0 || !(await mayHaveRun(workspace))) return;
+  if (users.length === 0 || isNew(await readStage(workspace))) return;
   const serials = entries.map(({ serial }) => serial);
   // The connections can wait while their user has no role, but their watches can't.
   await oweRestarts(workspace, [

@@ -1,9 +1,9 @@
 import { membersOf, type Verification } from '../../access/probes/verification.ts';
 import { findStoppedMembers } from '../../access/restarts/observe.ts';
+import { isNew, readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { leaveStep } from '../../util/errors/work.ts';
 import { formatNames } from '../../util/format.ts';
-import { mayHaveRun } from '../member-state/has-run.ts';
 
 /**
  * Leaves a step for each member at which the end of access could not be tested, because it may still serve other
@@ -15,7 +15,7 @@ export async function requireVerifiedEnd(
   verifications: readonly Verification[],
 ): Promise<readonly Verification[]> {
   const untested = membersOf(verifications.filter(({ outcome }) => outcome === 'unverified'));
-  if (untested.length === 0 || !(await mayHaveRun(workspace))) return verifications;
+  if (untested.length === 0 || isNew(await readStage(workspace))) return verifications;
   const stopped = await findStoppedMembers(workspace);
   const names = untested.filter((name) => !stopped.includes(name));
   if (names.length > 0)

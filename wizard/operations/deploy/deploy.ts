@@ -27,6 +27,7 @@ import { findDropIns } from '../../members/runtime/hosts/tree.ts';
 import { releaseCallbacks } from '../../members/runtime/planned-release.ts';
 import { hostLayoutFor } from '../../members/runtime/runtimes.ts';
 import { withSshPool } from '../../members/runtime/ssh/ssh-pool.ts';
+import { isEarly, readStage } from '../../members/runtime/stage.ts';
 import { recordInstaller } from '../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { hasHostUpkeep, type Member, type Plan } from '../../plan/plan.ts';
@@ -34,7 +35,6 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { usageError } from '../../util/errors/usage.ts';
 import { findAddedMembers, withoutMembers } from '../member-state/added.ts';
-import { hasRun } from '../member-state/has-run.ts';
 import { observeLiveMembers, rejectSplitCluster } from '../member-state/live.ts';
 import { describeAbsentMembers, requireAllMembersPlanned } from '../member-state/unplanned.ts';
 import { checkStagedData } from '../restore/staged-checks.ts';
@@ -189,7 +189,7 @@ export async function fetchInstallerReleases(
   const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
   const release = await layout.release(request);
   requireArchitecture(release, wanted);
-  if (layout.script === 'systemd' && !(await hasRun(workspace)))
+  if (layout.script === 'systemd' && isEarly(await readStage(workspace)))
     await refuseFlawedEtcd(workspace, release?.version, fixedEtcdOnHosts(workspace.plan));
   const chosen = release?.architecture ?? wanted;
   const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
@@ -244,7 +244,7 @@ export async function writeInstallers(
       requested: options,
       lineage,
       preparedFor: upgrade?.members.includes(member.name) ? upgrade.to : undefined,
-      isNewCluster: !(await hasRun(workspace)),
+      stage: await readStage(workspace),
       firstData: needsFirstData(plan) && member.joins !== true ? await packFirstData(member) : undefined,
     });
     await recordInstaller(dir, member.name, path, options);

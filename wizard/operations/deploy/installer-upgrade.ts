@@ -4,11 +4,11 @@ import { withRootClient } from '../../members/client/client.ts';
 import { stepTexts } from '../../members/rollout/describe.ts';
 import { preparations } from '../../members/rollout/preparation.ts';
 import type { MinorChange } from '../../members/runtime/driver.ts';
+import { readStage } from '../../members/runtime/stage.ts';
 import { checkStarts, requireStartable } from '../../members/runtime/start-preflight.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { quorumSize } from '../../plan/plan.ts';
 import { formatNames } from '../../util/format.ts';
-import { hasRun } from '../member-state/has-run.ts';
 import { observeLiveMembers } from '../member-state/live.ts';
 
 /**
@@ -21,7 +21,8 @@ export async function prepareForInstallers(
   version: string | undefined,
 ): Promise<MinorChange | undefined> {
   const { plan, dir, report } = workspace;
-  if (plan.cluster.engine !== 'etcd' || version === undefined || !(await hasRun(workspace))) return undefined;
+  if (plan.cluster.engine !== 'etcd' || version === undefined || (await readStage(workspace)) !== 'started')
+    return undefined;
   const serving = (await observeLiveMembers(workspace)).serving.map(({ member }) => member);
   if (serving.length < quorumSize(plan.members.length)) return undefined;
   const program = { name: `etcd ${version}`, runs: true, version };

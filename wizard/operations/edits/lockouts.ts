@@ -7,12 +7,12 @@ import { adoptedMembers } from '../../dir/adoption.ts';
 import { memberFiles, memberFolder } from '../../dir/layout.ts';
 import { readAppliedMember } from '../../dir/plan-store.ts';
 import { listEntryOf } from '../../members/client/member-match.ts';
+import { readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
 import type { Member } from '../../plan/plan.ts';
 import { clientUrl } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
-import { hasRun } from '../member-state/has-run.ts';
 import type { LiveMembers } from '../member-state/live.ts';
 import { observeLiveMembers } from '../member-state/live.ts';
 import type { Change } from './change.ts';
@@ -73,7 +73,7 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
 
 export async function findKitLockouts(workspace: Workspace, live: LiveMembers): Promise<readonly Change[]> {
   const { plan, runtime } = workspace;
-  const hasStarted = live.serving.length > 0 || (await hasRun(workspace));
+  const hasStarted = live.serving.length > 0 || (await readStage(workspace)) === 'started';
   if (!hasStarted || !runtime.layout.hasMemberFiles) return [];
   return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
 }
@@ -84,7 +84,7 @@ export async function findKitLockouts(workspace: Workspace, live: LiveMembers): 
  */
 export async function reviewEdits(workspace: Workspace): Promise<void> {
   throwRefusals(await findRefusedEdits(workspace));
-  if (!(await hasRun(workspace))) return;
+  if ((await readStage(workspace)) !== 'started') return;
   const lockouts = [
     ...(await findKitLockouts(workspace, await observeLiveMembers(workspace))),
     ...(await listEditedTrust(workspace)),

@@ -10,6 +10,7 @@ import {
   doctorWarningFinding,
 } from '../../doctor/finding.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
+import { isEarly } from '../../members/runtime/stage.ts';
 import { isFilesOnly, type Plan } from '../../plan/plan.ts';
 import { type Hint, type NextStep, renderCommand } from '../../util/errors/hints.ts';
 import { unplannedMembersHint } from '../member-state/unplanned.ts';
@@ -80,7 +81,7 @@ const isUndeployed = ({ plan, manager }: Health): boolean =>
 export function isNotInstalled(health: Health): boolean {
   const { members = [] } = ifReadable(health.cluster)?.report ?? {};
   const isSilent = members.every(({ state }) => state === 'unreachable');
-  return isUndeployed(health) && !health.awaitsTakeover && !health.hasRun && isSilent;
+  return isUndeployed(health) && isEarly(health.stage) && isSilent;
 }
 
 function installationProblems({ plan, outdatedInstallers }: Health, deploy: Hint): DoctorFinding[] {

@@ -62,7 +62,7 @@ export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
     .map(({ name }) => name);
   if (!hasStarted && added.length === 0 && undecided.length > 0 && driver.kind !== 'local')
     workspace.report.warn(
-      `if the cluster exists already, add ${undecided.join(', ')} with ${command('member add NAME ADDRESS')}: started from these files, new members form a separate cluster`,
+      `if the cluster is installed already, do not start ${undecided.join(', ')} from these files, which describe a new cluster; run ${command('member add NAME ADDRESS')} once this machine can reach it`,
     );
   const withoutFiles = added.filter((member) => trees[plan.members.indexOf(member)] === false);
   if (canStartMembers(driver) || driver.kind === 'files-only')

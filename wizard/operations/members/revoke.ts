@@ -22,6 +22,12 @@ function validCertificates(ledger: Ledger, name: string, now: Date): readonly Le
   return [...own, ...ofHost].filter((entry) => stateOf(entry, now) === 'issued');
 }
 
+/** Revokes the certificates of a member of a new cluster. The others start with the revocation list. */
+export async function revokeUnusedCertificates(workspace: Workspace, name: string): Promise<readonly string[]> {
+  const now = workspace.now();
+  return (await revokeInAllCas({ ...workspace, now }, (ledger) => validCertificates(ledger, name, now))).result;
+}
+
 /**
  * Revokes the certificates of the named members, except the peer certificates of abandoned hosts. Without those, hosts
  * that return can't learn of their removal, and may form a second cluster.

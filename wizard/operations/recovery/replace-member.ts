@@ -6,6 +6,7 @@ import { clientUrl, type Member } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { observeLiveMembers } from '../member-state/live.ts';
 import {
+  areMembersOnlyPlanned,
   type JoinOutcome,
   type MembershipOptions,
   startLearner,
@@ -63,11 +64,15 @@ interface ReplaceOptions extends MembershipOptions, Pick<RecoveryRequest, 'revie
 export const replaceMember = (given: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
   withMembershipLock(given, async (workspace) => {
     const { plan, dir, runtime } = workspace;
+    if (plan.members.some(({ name, host }) => name === member.name && host !== member.host))
+      rejectPortalHostRemoval(plan, member.name);
+    if (await areMembersOnlyPlanned(workspace))
+      throw new WizardError('not-running', `${plan.cluster.name} is new, so ${member.name} has no data to replace`, {
+        hint: [{ text: 'for another address, edit it in the plan, then run', command: ['apply'] }],
+      });
     const outcome = await continueReplacement(workspace, member, options);
     if (outcome !== undefined) return outcome;
     await options.agree?.();
-    if (plan.members.some(({ name, host }) => name === member.name && host !== member.host))
-      rejectPortalHostRemoval(plan, member.name);
     await recoverCluster(workspace, {
       ...options,
       replacements: new Map([[member.name, member]]),

@@ -4,12 +4,11 @@ import { dirname, join, sep } from 'node:path';
 import { hasHadKeys, readSnapshotMembers, readSnapshotRange } from '#cluster/snapshots';
 import type { SnapshotOrigin } from '../../access/desired/restored.ts';
 import { readAbandonedHosts } from '../../dir/abandoned-hosts.ts';
-import { isAdopted } from '../../dir/adoption.ts';
-import { isRunRecorded } from '../../dir/has-run.ts';
 import { backupFolder } from '../../members/client/backup-files.ts';
 import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.ts';
 import { snapshotTime } from '../../members/client/snapshot-save.ts';
 import { upkeepPrefix } from '../../members/client/upkeep-reports.ts';
+import { isEarly, readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { isLoopback } from '../../plan/address.ts';
 import { peerUrl } from '../../plan/plan.ts';
@@ -79,7 +78,7 @@ export function mayHaveKeys(workspace: Workspace): Promise<boolean> {
   return withPresentData(workspace, sources, async (present) => {
     if (present !== undefined) return present.source === 'lagging' || hasHadKeys(present.file, ownPrefixes, signal);
     // Quorate can't see the disks of members that another tool starts.
-    if ((await runtime.driver.manager(dir)) === 'user') return (await isRunRecorded(dir)) || isAdopted(dir);
+    if ((await runtime.driver.manager(dir)) === 'user') return !isEarly(await readStage(workspace));
     return (await inspectMembers(workspace, plan.members)).members.some(({ state }) => state === 'unreachable');
   });
 }

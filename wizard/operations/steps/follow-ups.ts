@@ -4,6 +4,7 @@ import { updateBundles } from '../../artifacts/bundles.ts';
 import { owedRestartsSection } from '../../dir/owed-restarts.ts';
 import { listPendingFields, parseDirPlan, validPlan, withPendingEdits } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
+import { isNew, readStage } from '../../members/runtime/stage.ts';
 import { findOutdatedInstallers, type OutdatedInstallers } from '../../members/runtime/written-installers.ts';
 import { openWorkspace, type Workspace } from '../../members/workspace.ts';
 import { formatFields } from '../../plan/differences.ts';
@@ -62,7 +63,7 @@ export const uploadChanges: Step = async (context, next) => {
 
 /** Whether the members have never run, and so have no connections. The entries stay, in case one turns up after all. */
 async function isUninstalled(workspace: Workspace): Promise<boolean> {
-  if (await (await import('../member-state/has-run.ts')).mayHaveRun(workspace)) return false;
+  if (!isNew(await readStage(workspace))) return false;
   const { findReachableMembers } = await import('../../access/restarts/observe.ts');
   return (await findReachableMembers(workspace, workspace.plan.members)).length === 0;
 }

@@ -11,7 +11,7 @@ import { checkNewCluster } from '../../members/runtime/new-cluster.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { checkEdits } from '../../operations/apply/apply.ts';
-import { needsOnlyFiles } from '../../operations/apply/idle.ts';
+import { leavesEdits } from '../../operations/apply/idle.ts';
 import { applyPlan } from '../../operations/apply/phases.ts';
 import { findRefusedInputs } from '../../operations/edits/inputs.ts';
 import { throwRefusals } from '../../operations/edits/refusals.ts';
@@ -90,7 +90,7 @@ export async function writeFolder(
       beginWork();
     } else if (isNew && !isDeepStrictEqual(found, fitted)) throw planDiffers(dir, 'your answers');
     const workspace = await readWorkspace(await withEditedPlan(context));
-    if (!(await needsOnlyFiles(workspace))) throw needsApply('the plan may have edits that the cluster lacks');
+    if (await leavesEdits(workspace)) throw needsApply('the plan may have edits that the cluster lacks');
     // The `--yes` of `init` accepts the defaults. It does not confirm a step that can't be undone.
     const deleted = await checkEdits(workspace);
     if (deleted.length > 0)

@@ -63,7 +63,7 @@ export class FakeCluster {
         joins: role !== 'voter',
       })),
       restart,
-      isNewCluster: this.members.every(({ data }) => data === 'none'),
+      isFirstDeployment: this.members.every(({ data }) => data === 'none'),
       verifiesAll: false,
     };
   }

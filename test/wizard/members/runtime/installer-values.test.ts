@@ -22,7 +22,7 @@ async function writeInstallers(t: ExecutionContext, sections: object) {
   const layout = hostLayoutFor(plan);
   const lineage = await readLineage(dir);
   const options = {
-    isNewCluster: true,
+    stage: 'written' as const,
     plan,
     dir,
     folder,

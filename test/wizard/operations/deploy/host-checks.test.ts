@@ -11,6 +11,7 @@ import { checkHost, type HostCheckInput, hostWarnings } from '../../../../wizard
 import { type HostGoal, hostRequirements } from '../../../../wizard/members/runtime/hosts/requirements.ts';
 import { peersForRestart } from '../../../../wizard/members/runtime/restart-quorum.ts';
 import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
+import type { Stage } from '../../../../wizard/members/runtime/stage.ts';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
@@ -372,9 +373,14 @@ test(refuses, 'to take over with another etcd', otherInPath, /in PATH is 3\.5\.3
 test(upgrade, '3.6.4', '3.7.1', /needs a later release of 3\.6; first upgrade all members to 3\.6\.18/);
 
 test("a new cluster's installer refuses the host's own etcd if it is flawed, unless the plan names it", (t) => {
-  const errors = (version: string, cluster: Partial<Plan['cluster']> = {}, lines = '', isNewCluster = true): string => {
+  const errors = (
+    version: string,
+    cluster: Partial<Plan['cluster']> = {},
+    lines = '',
+    stage: Stage = 'written',
+  ): string => {
     const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', ...cluster } };
-    const goal = { plan, layout: hostLayoutFor(plan), member, release: undefined, isNewCluster };
+    const goal = { plan, layout: hostLayoutFor(plan), member, release: undefined, stage };
     return installerVerdict(goal, `${plainServer}program /usr/bin/etcd\nversion ${version}\n${lines}`).errors.join();
   };
   const etcdPath = '/opt/etcd';
@@ -383,7 +389,7 @@ test("a new cluster's installer refuses the host's own etcd if it is flawed, unl
   t.is(errors('3.5.30', { etcdPath, etcdVersion: '3.5.30' }), '');
   t.is(errors('3.5.37'), '');
   t.is(errors('3.5.30', {}, 'data member\nsetting ETCD_NAME=m1\nsetting ETCD_INITIAL_CLUSTER_TOKEN=demo\n'), '');
-  t.is(errors('3.5.30', {}, '', false), '');
+  t.is(errors('3.5.30', {}, '', 'started'), '');
 });
 
 test("a setting that the host's version of etcd would ignore is refused, with its replacement", (t) => {

@@ -36,6 +36,7 @@ const settled: Health = {
   inventory: [],
   services: {},
   manager: 'ssh',
+  stage: 'started',
   pendingOnHosts: [],
   outdatedControlPlane: [],
   missingUsers: [],
@@ -54,12 +55,15 @@ const pendingOnHosts = [{ member: 'm1', scope: 'settings' }] as const;
 
 const states: Record<string, readonly [state: Partial<Health>, codes: string[], tasks: string[]]> = {
   'a healthy cluster': [{}, [], []],
-  'a cluster that is not installed': [{ cluster: down, manager: 'user' }, ['not-deployed'], ['install the cluster']],
+  'a cluster that is not installed': [
+    { cluster: down, manager: 'user', stage: 'written' },
+    ['not-deployed'],
+    ['install the cluster'],
+  ],
   'a cluster that has run without a deployment': [
     {
       cluster: down,
       manager: 'user',
-      hasRun: true,
       plan: { ...settled.plan, cluster: { ...settled.plan.cluster, filesOnly: true } },
     },
     ['unreachable'],
@@ -74,7 +78,6 @@ const states: Record<string, readonly [state: Partial<Health>, codes: string[], 
     {
       plan: samplePlan('etcd', 'local', 1),
       manager: 'local',
-      hasRun: true,
       cluster: clusterWith({ state: 'unreachable', ended: 'stopped' }),
       unenforcedEndDates: [{ user: 'ann', endsAt: 0, what: 'nothing enforces it' }],
     },
@@ -136,7 +139,10 @@ for (const [run, isDeployed, nodeVersion, expected] of runtimes)
   test(`the advice on a member's Node.js ${nodeVersion}: ${run}${isDeployed ? ', over SSH' : ''}`, (t) => {
     const plan = { ...settled.plan, cluster: { name: 'demo', engine: 'included', run } } as const;
     const cluster = clusterWith({ quorateVersion: '0.5.0', ...(nodeVersion && { nodeVersion }) });
-    const problems = findProblems({ ...settled, plan, cluster, manager: isDeployed ? 'ssh' : 'user' }, new Date());
+    const problems = findProblems(
+      { ...settled, plan, cluster, manager: isDeployed ? 'ssh' : 'user', stage: isDeployed ? 'started' : 'written' },
+      new Date(),
+    );
     const found = problems.filter(({ code }) => code.startsWith('node-'));
     t.regex(found.map(({ code, hint }) => `${code} ${hint}`).join(), expected);
     t.true(found.every(({ severity, advisory }) => severity === 'info' || advisory));

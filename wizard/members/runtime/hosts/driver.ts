@@ -123,7 +123,7 @@ export class HostDriver implements HostRollout {
     throw new WizardError('host-unfit', what, { hint });
   }
 
-  async isNewCluster(): Promise<boolean> {
+  async isFirstDeployment(): Promise<boolean> {
     return !(await isDeployed(this.#context.dir));
   }
 
@@ -135,7 +135,7 @@ export class HostDriver implements HostRollout {
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
       .map(({ member }) => member.name);
     const verdict = await this.#checkStarts(context);
-    const isFirstDeployment = await this.isNewCluster();
+    const isFirstDeployment = await this.isFirstDeployment();
     const [checks, ofNetwork] = await Promise.all([
       mapConcurrent(targets, async ({ host, member, facts, release, toolsRelease: tools, state, hasRestoredData }) => {
         const probe = await probeHost(host);
@@ -300,9 +300,9 @@ export class HostDriver implements HostRollout {
     const outcomes = this.#targets.flatMap(({ member, state }): HostOutcome[] => {
       const [own, left] = [done, remaining].map((steps) => steps.filter((step) => step.member === member.name));
       // A member counts as deployed once it has had data.
-      const hasRun =
+      const hasHadData =
         own?.some(({ kind }) => kind === 'verify') || (state.isInstalled && state.hasData && !state.isForeign);
-      if (!hasRun) return [];
+      if (!hasHadData) return [];
       const pending = (left ?? []).flatMap(({ kind, scope }): HostOutcome['pending'] => {
         if (scope === 'certificates') return kind === 'upload' || kind === 'restart' ? ['certificates'] : [];
         return scope !== 'version' && (kind === 'upload' || kind === 'restart') ? ['settings'] : [];

@@ -24,6 +24,7 @@ import type { PackedFirstData } from '../first-data.ts';
 import { type HostLayout, hostCrlPath } from '../host-layout.ts';
 import { hostCommand } from '../planned-release.ts';
 import { peersForRestart } from '../restart-quorum.ts';
+import { isEarly, type Stage } from '../stage.ts';
 import { equals, type HostRequirement, not, refuseIf, renderRequirements, warnIf } from './conditions.ts';
 import { packFiles } from './host.ts';
 import type { DirLineage } from './lineage.ts';
@@ -42,7 +43,7 @@ interface InstallerOptions extends DeploymentContext {
   /** The release options that the administrator gave. */
   readonly requested: ReleaseOptions;
   readonly lineage: DirLineage;
-  readonly isNewCluster: boolean;
+  readonly stage: Stage;
   /** The version of etcd for which the running member has been prepared. */
   readonly preparedFor?: string | undefined;
   /** For a member that founds an etcd cluster. Its host decides whether it is used. */
@@ -123,7 +124,7 @@ function valuesText(member: Member, options: InstallerOptions): string {
     'written-at': Math.floor(Date.now() / 1000),
     'peers-for-restart': peersForRestart(plan.members, member),
     joins: member.joins === true,
-    'has-run': !options.isNewCluster,
+    'has-run': !isEarly(options.stage),
     'first-ids': firstData?.ids ?? [],
     'peer-url': plan.members.filter(({ name }) => name !== member.name).map(peerUrl),
     certificates: layout.etc,
@@ -193,7 +194,7 @@ const locatePage = (page: string): string => `the page docs/${page}.md of Quorat
  * @returns Its path.
  */
 export async function writeInstaller(member: Member, options: InstallerOptions): Promise<string> {
-  const { plan, folder, layout, release, tools, requested, isNewCluster } = options;
+  const { plan, folder, layout, release, tools, requested, stage } = options;
   const files = [...(await hostFiles(options, member))];
   const reviewable = files.filter(([path]) => isReviewable(path)).map(([path, content]) => [path, content.toString()]);
   const text = installerText({
@@ -213,9 +214,7 @@ export async function writeInstaller(member: Member, options: InstallerOptions):
   });
   const contents = {
     record: await renderHostRecord(member, options),
-    requirements: renderRequirements(
-      hostRequirements({ plan, layout, member, release, tools, isNewCluster, locatePage }),
-    ),
+    requirements: renderRequirements(hostRequirements({ plan, layout, member, release, tools, stage, locatePage })),
     'keep-release': renderRequirements(reasonsToKeep('release', release, requested)),
     'keep-tools': renderRequirements(reasonsToKeep('tools', tools, requested)),
     'owner-requirements': await renderOwnerRequirements(member, options),

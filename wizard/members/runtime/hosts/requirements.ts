@@ -19,6 +19,7 @@ import type { Release } from '../../packaging/release.ts';
 import { describePurge, isDeletedByPurge, purgeHint } from '../debian-package.ts';
 import { otherAccountHint } from '../hints.ts';
 import type { HostLayout } from '../host-layout.ts';
+import { isEarly, type Stage } from '../stage.ts';
 import {
   among,
   atLeast,
@@ -43,8 +44,8 @@ export interface HostGoal extends VersionGoal {
   readonly tools?: Release | undefined;
   /** Whether it is an adopted member that has not been taken over yet. The etcd on its host is then expected. */
   readonly isAdopted?: boolean;
-  /** Set for the installer of a cluster that has not been seen to run. Over SSH, the user can be asked instead. */
-  readonly isNewCluster?: boolean;
+  /** Set for an installer, which can't ask the user whether a new cluster may have a flaw. */
+  readonly stage?: Stage;
   /** Set over SSH if DIR has deployed no member yet. */
   readonly isFirstDeployment?: boolean;
   /** Set over SSH. Installers are also for hosts without a repository, and install no packages. */
@@ -270,7 +271,7 @@ function sameAccount({ plan }: HostGoal): HostRequirement {
 }
 
 /** A new cluster does not default to a folder that a purge would delete. An existing one can't be moved this easily. */
-function purgeRequirements({ plan, layout, member, isNewCluster, isFirstDeployment }: HostGoal): HostRequirement[] {
+function purgeRequirements({ plan, layout, member, stage, isFirstDeployment }: HostGoal): HostRequirement[] {
   const folder = layout.dataFolder(member);
   const losesUser = layout.account?.user === 'etcd';
   if (!isDeletedByPurge(folder) && !losesUser) return [];
@@ -278,7 +279,7 @@ function purgeRequirements({ plan, layout, member, isNewCluster, isFirstDeployme
   const hasPackage = equals('package', 'etcd-server');
   const warning = warnIf([hasPackage], `${what}; ${purgeHint}`);
   const isDefault = isDeletedByPurge(folder) && (member.dataDir ?? plan.cluster.dataDir) === undefined;
-  if (!isDefault || !(isNewCluster || isFirstDeployment)) return [warning];
+  if (!isDefault || !((stage && isEarly(stage)) || isFirstDeployment)) return [warning];
   const hint = `set cluster.dataDir (--data-dir) to another folder, such as /var/lib/etcd-data, or purge the package first. To accept the risk, set it to ${folder}`;
   return [refuseIf([hasPackage, not(has('data'))], what, hint), ...onlyIf([has('data')], [warning])];
 }
@@ -293,7 +294,7 @@ export function hostRequirements(goal: HostGoal): readonly HostRequirement[] {
     ...noOlderNode('release', release),
     ...noOlderNode('tools', goal.tools),
     ...versionRequirements(goal),
-    ...(goal.isNewCluster && release === undefined ? flawedEtcdRequirements(goal.plan) : []),
+    ...(goal.stage && isEarly(goal.stage) && release === undefined ? flawedEtcdRequirements(goal.plan) : []),
     ...runRequirements(layout, goal.locatePage),
     sameAccount(goal),
     ...purgeRequirements(goal),

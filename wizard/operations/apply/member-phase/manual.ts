@@ -12,6 +12,7 @@ import { readAppliedMember } from '../../../dir/plan-store.ts';
 import { isValidFor, tlsHandshake } from '../../../members/client/handshake.ts';
 import { listEntryOf } from '../../../members/client/member-match.ts';
 import { unfinishedByHand } from '../../../members/engine/version-comparison.ts';
+import { isEarly } from '../../../members/runtime/stage.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { urlHost } from '../../../plan/address.ts';
 import type { Member } from '../../../plan/plan.ts';
@@ -21,9 +22,9 @@ import { command } from '../../../util/errors/hints.ts';
 import type { Change } from '../../edits/change.ts';
 import { manualChange, refusedChange } from '../../edits/change.ts';
 import { describeChangedSettings } from '../../member-state/changed-settings.ts';
-import { awaitsInstallation } from '../../member-state/has-run.ts';
 import { describeImpairment, type LiveMembers } from '../../member-state/live.ts';
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.ts';
+import { observeStage } from '../../member-state/stage.ts';
 import { compareMemberVersions } from '../../member-state/versions.ts';
 import type { MemberObservation, MemberPhase } from './phase.ts';
 import { stepsOfMember } from './phase.ts';
@@ -88,7 +89,7 @@ async function taskOfSilentMember(workspace: Workspace, member: Member, observed
   const { plan, runtime } = workspace;
   const { live, steps } = observed;
   const deliver = await deliveryHint(workspace, member);
-  const silence = (await awaitsInstallation(workspace, live))
+  const silence = isEarly(await observeStage(workspace, { live }))
     ? 'not installed yet, or unreachable'
     : 'does not respond';
   const state = describeImpairment(live, member.name) ?? silence;

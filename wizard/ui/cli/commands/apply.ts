@@ -7,6 +7,7 @@ import { artifactTitle } from '../../../artifacts/kinds.ts';
 import { planFile } from '../../../dir/layout.ts';
 import { alarmKinds } from '../../../members/client/maintenance.ts';
 import { releaseWords } from '../../../members/packaging/release.ts';
+import { canStartMembers } from '../../../members/runtime/runtime.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
 import type { ApplyOptions } from '../../../operations/apply/apply.ts';
@@ -41,7 +42,8 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const { terminal } = context;
   const { workspace, savedText } = await readApplyTarget(context, given);
   const release = parseReleaseOptions(given);
-  const starts = startsCluster(terminal, given) || editWords(given).length > 0;
+  const { driver } = workspace.runtime;
+  const starts = startsCluster(terminal, given) || (editWords(given).length > 0 && canStartMembers(driver));
   const options = {
     release,
     starts,
@@ -50,7 +52,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
     listsConnections: given.restart !== false,
   };
   const namesRelease = Object.values(release).some(Boolean);
-  const { kind } = workspace.runtime.driver;
+  const { kind } = driver;
   if (namesRelease && kind !== 'ssh')
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))

@@ -5,12 +5,13 @@ import { membersFolder } from '../../../dir/layout.ts';
 import { installerHint, writeInstallersWords } from '../../../members/runtime/installer-hints.ts';
 import { canStartMembers } from '../../../members/runtime/runtime.ts';
 import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
+import { isEarly } from '../../../members/runtime/stage.ts';
 import { findOutdatedInstallers, findWrittenInstallers } from '../../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { PendingChanges } from '../../../operations/apply/changes.ts';
 import { stepAfterInstallers } from '../../../operations/deploy/installer-steps.ts';
 import type { Change } from '../../../operations/edits/change.ts';
-import { awaitsInstallation } from '../../../operations/member-state/has-run.ts';
+import { observeStage } from '../../../operations/member-state/stage.ts';
 import { isFilesOnly, type Member } from '../../../plan/plan.ts';
 import { command, renderCommand } from '../../../util/errors/hints.ts';
 import { hintLine } from '../report.ts';
@@ -95,7 +96,7 @@ export async function describeLeftChanges(
   await warnOfOutdatedInstallers(terminal, dir);
   const deliveries = changes.filter(({ hint }) => hint === installerHint(dir));
   const others = changes.filter((change) => !deliveries.includes(change));
-  if (!(await awaitsInstallation(workspace, live))) {
+  if (!isEarly(await observeStage(workspace, { live }))) {
     if (deliveries.length > 0) await suggestUpdate(terminal, workspace);
     return [...describeWithHints(terminal, others), ...describeAlike(deliveries)];
   }

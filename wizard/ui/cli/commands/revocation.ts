@@ -3,13 +3,13 @@
 import { enforcementSteps } from '../../../access/probes/revocations.ts';
 import { isRefuted, membersOf, type Verification } from '../../../access/probes/verification.ts';
 import { findRestartObstacle } from '../../../access/restarts/close.ts';
+import { isNew, readStage } from '../../../members/runtime/stage.ts';
 import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
 import type { EndedCredentials } from '../../../operations/credentials/end.ts';
 import { acceptedCertificates, type Credential, isOpenConnection } from '../../../operations/credentials/list.ts';
 import { reportWhatStillWorks } from '../../../operations/credentials/report.ts';
 import { verifyEndedCredentials } from '../../../operations/credentials/verify.ts';
 import { deliverRevocations, reportCrlDistribution } from '../../../operations/deliver-certificates.ts';
-import { mayHaveRun } from '../../../operations/member-state/has-run.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { renderHint } from '../../../util/errors/hints.ts';
 import { leaveStep } from '../../../util/errors/work.ts';
@@ -42,7 +42,8 @@ async function checkCopiedLists(workspace: Workspace, verifications: readonly Ve
   const untested = verifications.filter(
     (each) => each.claim === 'certificate-rejected' && each.outcome === 'unverified',
   );
-  if (untested.length === 0 || (await runtime.driver.manager(dir)) !== 'user' || !(await mayHaveRun(workspace))) return;
+  if (untested.length === 0 || (await runtime.driver.manager(dir)) !== 'user' || isNew(await readStage(workspace)))
+    return;
   const [member = plan.members[0]?.name ?? ''] = membersOf(untested);
   const steps = renderHint(await enforcementSteps(workspace, member));
   leaveStep(report, `members accept the certificate until they have the new revocation list; ${steps}`);

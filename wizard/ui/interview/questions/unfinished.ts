@@ -3,6 +3,7 @@
 import { sep } from 'node:path';
 import type { RotationStage } from '../../../dir/rotation-stage.ts';
 import { type DoctorFinding, explainFinding, groupFindings } from '../../../doctor/finding.ts';
+import { isEarly } from '../../../members/runtime/stage.ts';
 import { type Health, ifReadable } from '../../../operations/health/health.ts';
 import { isNotInstalled } from '../../../operations/health/members.ts';
 import { isFilesOnly, type Plan } from '../../../plan/plan.ts';
@@ -40,7 +41,7 @@ const countResponding = ({ cluster }: Health): number =>
 /** Whether files are missing for a cluster that has never run, as after Ctrl-C during `init`. */
 function isSetupUnfinished(health: Health): boolean {
   const lacksFiles = ifReadable(health.files)?.steps.some(({ action }) => action === 'create') === true;
-  return lacksFiles && health.plan.cluster.run !== 'external' && !health.hasRun && countResponding(health) === 0;
+  return lacksFiles && health.plan.cluster.run !== 'external' && isEarly(health.stage) && countResponding(health) === 0;
 }
 
 export function stateLine(health: Health): string {

@@ -5,7 +5,7 @@ import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { reconcileUsersAndReport } from '../../../../operations/credentials/reconcile-report.ts';
 import { etcdVersionForNewHost } from '../../../../operations/deploy/installer-steps.ts';
-import type { MembershipOptions } from '../../../../operations/members/add.ts';
+import type { Addition, MembershipOptions } from '../../../../operations/members/add.ts';
 import { addMember, deployMembershipChange, type JoinOutcome } from '../../../../operations/members/add.ts';
 import { removeMember } from '../../../../operations/members/remove.ts';
 import { mayRollBack } from '../../../../operations/recovery/recover.ts';
@@ -18,12 +18,14 @@ import { checkEach } from '../../../../util/errors/check-each.ts';
 import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
+import { formatNames } from '../../../../util/format.ts';
 import { type Options, parseReleaseOptions } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { confirmChange } from '../../prompts/ask.ts';
 import { canDeployOverSsh } from '../../prompts/offers.ts';
 import { type CommandResult, printSummary } from '../../result.ts';
 import { requireConfirmation } from '../confirm.ts';
+import { suggestStart } from '../installation-steps.ts';
 import { kitRenewalHints, sendKitsHint } from '../kit-notes.ts';
 import { readPlan, readWorkspace } from '../plan-file.ts';
 import { printRecovery, sayRestoredState } from '../recovery-review.ts';
@@ -81,7 +83,7 @@ export async function addMemberCommand(context: Context, given: Options<'member 
   const before = await readPlan(context);
   const listed = parseMemberList(before, given.names);
   const members = await readNewMembers(context, before, listed);
-  const states: { readonly name: string; readonly state: JoinOutcome }[] = [];
+  const states: { readonly name: string; readonly state: Addition['outcome'] }[] = [];
   let hasNewEndpoints = false;
   let result: CommandResult = {};
   for (const [at, member] of members.entries()) {
@@ -91,6 +93,7 @@ export async function addMemberCommand(context: Context, given: Options<'member 
     terminal.holdMessages();
     const { outcome, wasVoter } = await addMember(await readWorkspace(context), member, membershipOptions(given));
     states.push({ name, state: outcome });
+    if (outcome === 'planned') continue;
     // A learner rejects clients, so they are updated by the run that promotes it.
     hasNewEndpoints ||= outcome === 'voter' && !wasVoter;
     const isLast = outcome !== 'voter' || at === members.length - 1;
@@ -100,7 +103,15 @@ export async function addMemberCommand(context: Context, given: Options<'member 
     result = wasVoter ? { summary: { headline: `${name} is a voter already` } } : await describeAdding(context, adding);
     if (isLast) break;
   }
+  if (states.every(({ state }) => state === 'planned'))
+    result = await describePlannedChange(context, `added ${formatNames(members.map(({ name }) => name))} to the plan`);
   return { ...result, json: () => (members.length === 1 ? { ...states[0] } : { members: states }) };
+}
+
+/** Describes a change of a new cluster's members, and suggests how to start them. */
+async function describePlannedChange(context: Context, headline: string): Promise<CommandResult> {
+  await suggestStart(context.terminal, await readWorkspace(context));
+  return { summary: { headline: `${headline}, and updated the files` } };
 }
 
 const membershipOptions = (given: Omit<Options<'member add'>, 'names'>): MembershipOptions => ({
@@ -155,7 +166,7 @@ async function describeAdding(
       'promote it without waiting until it is healthy: on an idle cluster, etcd may need the promotion for that',
     );
   if (isReplaced) terminal.say('if clients know its address, promote it at once: a learner rejects their writes');
-  const line = member && (await suggestStart(context, plan, member, isReplaced));
+  const line = member && (await suggestInstallLine(context, plan, member, isReplaced));
   terminal.next('promote it to a voter', repeat);
   return {
     ...(line !== undefined && { text: () => terminal.resultForScripts(line) }),
@@ -165,7 +176,7 @@ async function describeAdding(
 }
 
 /** Suggests the command that installs and starts a member, and returns it. */
-async function suggestStart(context: Context, plan: Plan, member: Member, isReplaced: boolean): Promise<string> {
+async function suggestInstallLine(context: Context, plan: Plan, member: Member, isReplaced: boolean): Promise<string> {
   const { terminal, dir } = context;
   const etcd = await etcdVersionForNewHost(openWorkspace(context, plan));
   const line = runtimeFor(plan).texts.installLine(member, dir, isReplaced, etcd);
@@ -189,6 +200,9 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
   const removal = await removeMember(openWorkspace(context, plan), name);
   const { revoked, data, wasLive } = removal;
   if (revoked.length > 0) terminal.detail(`revoked ${revoked.join(', ')}`);
+  const json = () => ({ name, wasLive, revoked, data });
+  if (removal.wasOnlyPlanned)
+    return { ...(await describePlannedChange(context, `removed ${name} from the plan`)), json };
   if (data !== undefined) terminal.say(`moved its data to ${data}; you can delete it`);
   if (hasHostUpkeep(plan) && wasLive)
     terminal.say(
@@ -196,7 +210,7 @@ export async function removeMemberCommand(context: Context, given: Options<'memb
     );
   await printNewEndpoints(context, plan);
   return {
-    json: () => ({ name, wasLive, revoked, data }),
+    json,
     summary: { headline: wasLive ? `removed ${name} from the cluster` : `${name} is no longer in the cluster` },
     async afterwards() {
       // The confirmation covers the revocation, which has no effect until the other hosts have it.
