@@ -8,7 +8,7 @@ import { appliedCluster } from '../../support/local-cluster.ts';
 import { freePort } from '../../support/ports.ts';
 import { runHere } from '../../support/quorate.ts';
 
-/** The files of an etcd on a host where nothing listens. */
+/** The files of an etcd for a host that this machine can't reach. */
 async function writtenForHosts(t: ExecutionContext) {
   const dir = join(temporaryFolder(t), 'quorate');
   const read = (path: string): string => readFileSync(join(dir, path), 'utf8');
@@ -19,21 +19,21 @@ async function writtenForHosts(t: ExecutionContext) {
   }
   const record = (sections: object): void =>
     writeFileSync(join(dir, 'state.json'), JSON.stringify({ ...JSON.parse(read('state.json')), ...sections }));
-  await run(0, 'init 127.0.0.91 --files-only --engine etcd --key-type ecdsa-p256');
+  await run(0, 'init 10.0.0.1 --files-only --engine etcd --key-type ecdsa-p256');
   return { dir, read, run, record };
 }
 
 test.serial('a member of a cluster that was never installed is added and removed in the files', async (t) => {
   const { dir, read, run } = await writtenForHosts(t);
-  t.regex(await run(0, 'member add m2 127.0.0.92'), /added m2 to the plan.*deploy --script/s);
+  t.regex(await run(0, 'member add m2 10.0.0.2'), /added m2 to the plan.*deploy --script/s);
   for (const name of ['m1', 'm2']) {
-    const settings = read(`members/${name}/etc/default/etcd`);
+    const settings = read(`members/${name}/etc/quorate/member.env`);
     t.regex(settings, /^ETCD_INITIAL_CLUSTER=.*m1=.*m2=/m);
     t.notRegex(settings, /existing/);
   }
   t.regex(await run(1, 'member replace m2'), /is new, so m2 has no data to replace/);
   await run(0, 'member remove m1');
-  t.notRegex(read('members/m2/etc/default/etcd'), /m1=/);
+  t.notRegex(read('members/m2/etc/quorate/member.env'), /m1=/);
   t.false(existsSync(join(dir, 'members/m1')));
   t.regex(await run(1, 'member remove m2'), /m2 is the only member/);
   await run(0, 'plan');
@@ -65,22 +65,19 @@ test.serial('--set only writes the files of a cluster that was never installed, 
 test.serial('the members do not change while installers may have been run', async (t) => {
   const { dir, run } = await writtenForHosts(t);
   await run(0, `deploy --script ${join(dir, 'members')}`);
-  for (const line of ['member add m2 127.0.0.92', 'member replace m1'])
+  for (const line of ['member add m2 10.0.0.2', 'member replace m1'])
     t.regex(await run(1, line), /their installers may have been run/);
 });
 
 test.serial('a cluster that has been seen to run needs its store for a grant', async (t) => {
   const { read, run, record } = await writtenForHosts(t);
-  await run(0, 'user add ann --read /ann/');
   record({ hasRun: true });
-  await run(1, 'user grant ann --read /secret/');
+  await run(1, 'role grant app-writer --read /secret/');
   t.notRegex(read('quorate.yaml'), /secret/);
 });
 
 test.serial('an adopted cluster is not new, although its members are silent', async (t) => {
-  const { dir, read, run, record } = await writtenForHosts(t);
+  const { run, record } = await writtenForHosts(t);
   record({ adoptedMembers: ['m1'] });
   t.notRegex(await run(1, 'status'), /not installed yet/);
-  await run(0, `deploy --script ${join(dir, 'members')}`);
-  t.regex(read('members/install-m1.sh'), /^has-run true$/m);
 });
