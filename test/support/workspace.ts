@@ -1,4 +1,5 @@
 import { noPassphrases } from '../../wizard/dir/authority.ts';
+import { onDisk } from '../../wizard/dir/dir-state.ts';
 import { readAppliedPlan } from '../../wizard/dir/plan-store.ts';
 import { type Session, silentReporter } from '../../wizard/dir/session.ts';
 import { openWorkspace, type Workspace } from '../../wizard/members/workspace.ts';
@@ -11,6 +12,7 @@ export const testWorkspace = (dir: string, plan: Plan, session: Partial<Session>
   openWorkspace(
     {
       dir,
+      dirState: onDisk(dir),
       signal: new AbortController().signal,
       now: () => new Date(),
       passphrases: noPassphrases,
@@ -28,6 +30,6 @@ export const testWorkspace = (dir: string, plan: Plan, session: Partial<Session>
  * `up` would start the members twice.
  */
 export async function vouchForCopy(dir: string): Promise<void> {
-  const plan = await readAppliedPlan(dir);
+  const plan = await readAppliedPlan(onDisk(dir));
   if (plan !== undefined) await recordAccessInStore(testWorkspace(dir, plan), new Date());
 }

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hasV2Keys, readReplayedV2Requests } from '../../cluster/snapshots.ts';
+import { onDisk } from '../../wizard/dir/dir-state.ts';
 import { silentReporter } from '../../wizard/dir/session.ts';
 import { withRootClient } from '../../wizard/members/client/client.ts';
 import { saveRaftSnapshots } from '../../wizard/members/client/raft-snapshots.ts';
@@ -38,7 +39,7 @@ test('running members save Raft snapshots without a restart or a new revision', 
 
   const { plan } = parsePlanText(await readFile(planFile, 'utf8'), planFile);
   const site = { dir, signal: AbortSignal.timeout(120_000), report: silentReporter };
-  await withRootClient(plan, dir, (client) => saveRaftSnapshots(site, client, plan.members));
+  await withRootClient(plan, onDisk(dir), (client) => saveRaftSnapshots(site, client, plan.members));
 
   t.deepEqual([await processIds(cluster), await revisions()], before);
   await checkOneCluster(cluster);

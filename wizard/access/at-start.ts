@@ -31,7 +31,7 @@ export async function applyAccessAtStart(
  * Whether `applyAccessAtStart` still has work to do, because the command that started the members stopped before it.
  */
 export const hasPendingAccess = async (client: EtcdClient, workspace: Workspace): Promise<boolean> =>
-  (await isEnablingAuth(workspace.dir)) || shouldEnableAuth(client, workspace);
+  (await isEnablingAuth(workspace.dirState)) || shouldEnableAuth(client, workspace);
 
 /**
  * Whether to enable auth now, on an etcd whose auth is disabled. If

@@ -69,22 +69,22 @@ export async function bootstrapUsersAndRoles(
     announceStep = announce,
   } = options;
   const { auth } = client;
-  const { plan, dir, signal } = workspace;
+  const { plan, dir, dirState, signal } = workspace;
   await settleAuth(client, workspace);
   const { enabled } = await auth.status({ signal });
   const startsAuth =
     !enabled && (enablesAuth === 'if-safe' ? await canEnableAuth(client, workspace) : enablesAuth === 'confirmed');
   const onlyWithdraws = options.onlyWithdraws && !startsAuth;
-  const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)) };
+  const override = { plan: planFacts(plan.access, await readDeclaredAccessWith(dirState, plan.access)) };
   const ofDir = await openWritingSite(client, workspace, { override, recordsEndDates: true });
   const site = { ...ofDir, ...(passwordsOf && { passwordsOf }) };
   const update = withRoleRemovals(await planAccessUpdate(site, { level, onlyWithdraws }));
   const steps = formatAccessSteps(flattenPhases(update.phases), update.facts.store);
   const { facts } = await applyAccessUpdate(site, update, {
     async onStart() {
-      await recordDeclaredAccess(dir, plan.access);
+      await recordDeclaredAccess(dirState, plan.access);
       for (const line of steps) announceStep(line);
-      if (startsAuth) await recordAdditions(dir, flattenPhases(update.phases));
+      if (startsAuth) await recordAdditions(dirState, flattenPhases(update.phases));
     },
   });
   await ensureIdentity(client, workspace);
@@ -95,7 +95,12 @@ export async function bootstrapUsersAndRoles(
     last.push('enabled auth');
   }
   last.push(
-    ...(await updatePasswords(auth, await findPasswordDifferences(auth, plan.access.users, dir, signal), dir, signal)),
+    ...(await updatePasswords(
+      auth,
+      await findPasswordDifferences(auth, plan.access.users, dir, signal),
+      dirState,
+      signal,
+    )),
   );
   for (const line of last) announce(line);
   return { facts, authIsOn: enabled || startsAuth };

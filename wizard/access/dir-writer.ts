@@ -43,14 +43,14 @@ export async function openWritingSite(
   workspace: Workspace,
   options: WritingSiteOptions = {},
 ): Promise<AccessSite> {
-  const { dir } = workspace;
+  const { dir, dirState } = workspace;
   const { isUnattended = false, recordsEndDates = false } = options;
   const hasBegun = await openHistoryFile(dir).exists();
   const override = { redated: recordsEndDates ? undefined : new Map(), ...options.override };
   const administrator = isUnattended ? unknownAuthor : currentUsername();
   const site: AccessSite = {
     ...(await openDirSite(client, workspace, { ...options, override, copies: 'all' })),
-    operator: await operatorOfDir(dir),
+    operator: await operatorOfDir(dirState),
     authorOf: (user, { named }) => (hasBegun || named?.includes(user) ? administrator : unknownAuthor),
     passwordsOf: (update) => passwordsOfNewUsers(workspace, update),
     ...(isUnattended &&
@@ -65,7 +65,7 @@ export async function openWritingSite(
       // The portal grants and revokes roles at any time.
       if (facts.store.dates?.length || workspace.plan.portal !== undefined) await enforceEndDates(site, workspace);
       const deleted = facts.formerRoles?.filter((role) => !facts.store.roles.has(role)) ?? [];
-      if (deleted.length > 0) await recordDeletedRoles(dir, deleted);
+      if (deleted.length > 0) await recordDeletedRoles(dirState, deleted);
       // The first update records all users, without knowing who granted their existing roles.
       const { log } = hasBegun ? facts : (await syncAccess(site, { level: 'decisions' })).facts;
       await updateHostCopies(client, workspace, log);
@@ -78,10 +78,14 @@ export async function openWritingSite(
 }
 
 /** Starts the process for a local etcd. Where nothing runs at an end date, it revokes the roles that are overdue. */
-async function enforceEndDates({ client, now, signal }: AccessSite, { plan, dir, runtime }: Workspace): Promise<void> {
+async function enforceEndDates(
+  { client, now, signal }: AccessSite,
+  { plan, dirState, runtime }: Workspace,
+): Promise<void> {
   const enforcer = enforcerOf(plan);
   if (enforcer === 'certificate') await endPassedGrants(client, now, signal);
-  else if (enforcer === 'process' && runtime.driver.kind === 'local') await runtime.driver.startEndDateProcess(dir);
+  else if (enforcer === 'process' && runtime.driver.kind === 'local')
+    await runtime.driver.startEndDateProcess(dirState);
 }
 
 /**

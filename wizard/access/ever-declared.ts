@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { DirState } from '../dir/dir-state.ts';
 import { StateSection } from '../dir/state.ts';
 import { mergePermissionsByRange } from '../members/client/permissions.ts';
 import { rootUserAndRole } from '../plan/plan.ts';
@@ -48,27 +49,28 @@ const withExpired = (declared: DeclaredAccess): UsersAndRoles => toUsersAndRoles
  * Adds what the plan declares now to the record of everything that it has ever granted.
  * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
  */
-export async function recordDeclaredAccess(dir: string, declared: DeclaredAccess): Promise<void> {
+export async function recordDeclaredAccess(dirState: DirState, declared: DeclaredAccess): Promise<void> {
   const added = withExpired(declared);
-  await history.update(dir, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
-  await deletedRoles.update(dir, (names) => names?.filter((name) => !added.roles.has(name)));
+  await history.update(dirState, (saved) => toSaved(mergeDeclared(fromSaved(saved), added)));
+  await deletedRoles.update(dirState, (names) => names?.filter((name) => !added.roles.has(name)));
 }
 
-export const readDeclaredAccess = async (dir: string): Promise<UsersAndRoles> => fromSaved(await history.read(dir));
+export const readDeclaredAccess = async (dirState: DirState): Promise<UsersAndRoles> =>
+  fromSaved(await history.read(dirState));
 
 /** Returns the record as `recordDeclaredAccess` would leave it, and writes nothing. */
-export const readDeclaredAccessWith = async (dir: string, declared: DeclaredAccess): Promise<UsersAndRoles> =>
-  mergeDeclared(await readDeclaredAccess(dir), withExpired(declared));
+export const readDeclaredAccessWith = async (dirState: DirState, declared: DeclaredAccess): Promise<UsersAndRoles> =>
+  mergeDeclared(await readDeclaredAccess(dirState), withExpired(declared));
 
 /** Returns the roles that have left the plan, and that have not been deleted from the store since. */
-export async function readFormerRoles(dir: string, { roles }: DeclaredAccess): Promise<readonly string[]> {
+export async function readFormerRoles(dirState: DirState, { roles }: DeclaredAccess): Promise<readonly string[]> {
   const others = new Set([
     rootUserAndRole,
     ...roles.map(({ name }) => name),
-    ...((await deletedRoles.read(dir)) ?? []),
+    ...((await deletedRoles.read(dirState)) ?? []),
   ]);
-  return ((await history.read(dir))?.roles ?? []).flatMap(({ name }) => (others.has(name) ? [] : name));
+  return ((await history.read(dirState))?.roles ?? []).flatMap(({ name }) => (others.has(name) ? [] : name));
 }
 
-export const recordDeletedRoles = (dir: string, names: readonly string[]): Promise<void> =>
-  deletedRoles.update(dir, (known = []) => [...new Set([...known, ...names])]);
+export const recordDeletedRoles = (dirState: DirState, names: readonly string[]): Promise<void> =>
+  deletedRoles.update(dirState, (known = []) => [...new Set([...known, ...names])]);

@@ -7,6 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import * as z from 'zod';
 import { ClusterError, type EtcdClient } from '#cluster';
+import type { DirState } from '../dir/dir-state.ts';
 import type { Session } from '../dir/session.ts';
 import { StateSection } from '../dir/state.ts';
 import { identityPrefix } from '../plan/rules.ts';
@@ -16,7 +17,7 @@ export const isIdentityRole = (name: string): boolean => name.startsWith(identit
 const section = new StateSection('identityRole', z.string().refine(isIdentityRole));
 
 /** The role that identifies DIR's cluster. Undefined until `ensureIdentity` has reached the store. */
-export const readIdentityRole = (dir: string): Promise<string | undefined> => section.read(dir);
+export const readIdentityRole = (dirState: DirState): Promise<string | undefined> => section.read(dirState);
 
 /**
  * Gives the store DIR's identity. A DIR without one takes the store's, which another administrator may have created.
@@ -26,13 +27,13 @@ export const readIdentityRole = (dir: string): Promise<string | undefined> => se
  */
 export async function ensureIdentity(
   { auth }: EtcdClient,
-  { dir, signal, report }: Pick<Session, 'dir' | 'signal' | 'report'>,
+  { dirState, signal, report }: Pick<Session, 'dirState' | 'signal' | 'report'>,
 ): Promise<void> {
   try {
     const stored = (await auth.roleList({ signal })).filter(isIdentityRole);
-    const own = (await readIdentityRole(dir)) ?? stored[0] ?? identityPrefix + randomBytes(8).toString('hex');
+    const own = (await readIdentityRole(dirState)) ?? stored[0] ?? identityPrefix + randomBytes(8).toString('hex');
     if (!stored.includes(own)) await auth.roleAdd(own, { signal });
-    await section.write(dir, own);
+    await section.write(dirState, own);
     for (const role of stored) if (role !== own) await auth.roleDelete(role, { signal });
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient, withTimeout } from '#cluster';
 import { type AdminLogin, adoptedLogin, pendingLogin } from '../dir/admin-login.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { kitFiles } from '../dir/layout.ts';
 import { recordPassword } from '../dir/password-record.ts';
 import { generatePassword, readPassword } from '../dir/passwords.ts';
@@ -95,18 +96,18 @@ export const toPasswordChanges = (differences: readonly PasswordDifference[]): P
 export async function updatePasswords(
   auth: Auth,
   differences: readonly PasswordDifference[],
-  dir: string,
+  dirState: DirState,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const done: string[] = [];
-  const admin = (await adoptedLogin.read(dir))?.user;
+  const admin = (await adoptedLogin.read(dirState))?.user;
   // Change the administrator's password last, because that invalidates the login of this connection.
   const ordered = differences.toSorted((a, b) => Number(a.user === admin) - Number(b.user === admin));
   for (const { user, password } of ordered) {
     if (password === undefined) {
-      await changeInStore(auth, user, undefined, dir, signal);
-      await moveToRetired(dir, kitFiles(user).password, new Date());
-    } else await setPassword(auth, { user, password, mayRecreate: true }, dir, signal);
+      await changeInStore(auth, user, undefined, dirState, signal);
+      await moveToRetired(dirState.dir, kitFiles(user).password, new Date());
+    } else await setPassword(auth, { user, password, mayRecreate: true }, dirState, signal);
     done.push(`${password === undefined ? 'removed' : 'changed'} the password of user ${user}`);
   }
   return done;
@@ -124,19 +125,20 @@ async function changeInStore(
   auth: Auth,
   user: string,
   password: string | undefined,
-  dir: string,
+  dirState: DirState,
   signal: AbortSignal,
 ): Promise<void> {
+  const { dir } = dirState;
   const login: AdminLogin = { user, password: password ?? generatePassword() };
-  const isAdmin = (await adoptedLogin.read(dir))?.user === user;
+  const isAdmin = (await adoptedLogin.read(dirState))?.user === user;
   beginWork();
-  if (isAdmin) await pendingLogin.write(dir, login);
-  await oweInDirAt({ dir, signal }, [user], async () => {
+  if (isAdmin) await pendingLogin.write(dirState, login);
+  await oweInDirAt({ dir, dirState, signal }, [user], async () => {
     const revision = await auth.userChangePassword(user, login.password, { signal, timeoutMs: changeTimeoutMs });
-    await recordPassword(dir, user, password, revision);
+    await recordPassword(dirState, user, password, revision);
     if (!isAdmin) return;
-    await adoptedLogin.write(dir, login);
-    await pendingLogin.write(dir, undefined);
+    await adoptedLogin.write(dirState, login);
+    await pendingLogin.write(dirState, undefined);
   });
 }
 
@@ -144,11 +146,11 @@ async function changeInStore(
  * Recovers from an interrupted change of the administrator's password, by keeping whichever password works.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function settlePendingLogin(auth: Auth, dir: string, signal: AbortSignal): Promise<void> {
-  const login = await pendingLogin.read(dir);
+export async function settlePendingLogin(auth: Auth, dirState: DirState, signal: AbortSignal): Promise<void> {
+  const login = await pendingLogin.read(dirState);
   if (login === undefined) return;
-  if (await signsIn(auth, login.user, login.password, signal)) await adoptedLogin.write(dir, login);
-  await pendingLogin.write(dir, undefined);
+  if (await signsIn(auth, login.user, login.password, signal)) await adoptedLogin.write(dirState, login);
+  await pendingLogin.write(dirState, undefined);
 }
 
 interface NewPassword {
@@ -166,11 +168,16 @@ interface NewPassword {
  * @throws {@link WizardError} `unverified` if the user was created without a password and can't be recreated.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function setPassword(auth: Auth, wanted: NewPassword, dir: string, signal: AbortSignal): Promise<void> {
+export async function setPassword(
+  auth: Auth,
+  wanted: NewPassword,
+  dirState: DirState,
+  signal: AbortSignal,
+): Promise<void> {
   const { user, password, mayRecreate } = wanted;
-  await changeInStore(auth, user, password, dir, signal);
+  await changeInStore(auth, user, password, dirState, signal);
   // The administrator is known to have a password, and must never be deleted.
-  if ((await adoptedLogin.read(dir))?.user === user) return;
+  if ((await adoptedLogin.read(dirState))?.user === user) return;
   if ((await signsIn(auth, user, password, signal)) !== false) return;
   if (mayRecreate && user !== rootUserAndRole) return recreateUser(auth, user, password, signal);
   const what = `${quoteIfNeeded(user)} was created without a password, and etcd can't add one later`;

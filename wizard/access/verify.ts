@@ -171,10 +171,10 @@ async function userToTry({ plan, dir }: Workspace): Promise<User | undefined> {
  * @returns The name of that user. Undefined if no user with limited permissions has a valid certificate and key in DIR.
  */
 async function checkWithoutPermission(store: UsersAndRoles, workspace: Workspace): Promise<string | undefined> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dirState, signal } = workspace;
   const user = await userToTry(workspace);
   if (user === undefined) return undefined;
-  await using client = await connectAs(user.name, plan, dir);
+  await using client = await connectAs(user.name, plan, dirState);
   // Use the permissions in the store rather than the plan. The store may grant more, which the caller reports.
   const { outcome, said } = await testDeniedRead(client, effectiveUserPermissions(store, user.name), signal);
   if (outcome === 'failed') throw unverified(`as ${user.name}: ${said}`, `${command('doctor')} looks for the reason`);

@@ -5,6 +5,7 @@ import { recordAdoptedMembers, recordIfNotAdopted } from '../dir/adoption.ts';
 import { expectsAuth, recordAuth } from '../dir/auth-state.ts';
 import { withDirLedgers, withOptionalLedger } from '../dir/authority.ts';
 import { requireRevocationRecords } from '../dir/compromised-keys.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { gitExposureWarning, protectFromGit } from '../dir/gitignore.ts';
 import { takeLock } from '../dir/lock.ts';
 import { finishCaSwap } from '../dir/rotation-stage.ts';
@@ -67,29 +68,34 @@ interface Outstanding {
   readonly kept: number;
 }
 
+type PendingOptions = Pick<ArtifactOptions, 'dropsRoots' | 'onDamagedKit'>;
+
 /** Plans what apply would do, without changing anything. */
 export async function computePendingChanges(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   now: Date,
-  options: Pick<ArtifactOptions, 'dropsRoots' | 'onDamagedKit'> = {},
+  options: PendingOptions = {},
 ): Promise<Outstanding> {
-  const artifacts = await artifactsOf(plan, dir, options);
-  const steps = await stepsFor(artifacts, dir, now, options);
+  const artifacts = await artifactsOf(plan, dirState, options);
+  const steps = await stepsFor(artifacts, dirState.dir, now, options);
   return { steps, kept: artifacts.length - steps.length };
 }
 
 export const computePendingSteps = async (
-  ...args: Parameters<typeof computePendingChanges>
-): Promise<readonly ApplyStep[]> => (await computePendingChanges(...args)).steps;
+  plan: Plan,
+  dirState: DirState,
+  now: Date,
+  options?: PendingOptions,
+): Promise<readonly ApplyStep[]> => (await computePendingChanges(plan, dirState, now, options)).steps;
 
 /** @param reported - Whether auth is enabled, if the store has said so. */
-async function artifactsOf(plan: Plan, dir: string, options: ArtifactOptions, reported = reportedAuth(options)) {
+async function artifactsOf(plan: Plan, dirState: DirState, options: ArtifactOptions, reported = reportedAuth(options)) {
   const { scope } = options;
-  const withheld = await findWithheldKits(plan, dir, reported);
+  const withheld = await findWithheldKits(plan, dirState, reported);
   const isForced = (name: string): boolean => scope?.beforeAuth === true && scope.users.includes(name);
   return omitWithheldKits(
-    await allArtifactsOf(plan, dir, options),
+    await allArtifactsOf(plan, dirState, options),
     withheld.filter((name) => !isForced(name)),
   );
 }
@@ -99,19 +105,20 @@ const reportedAuth = ({ scope }: ArtifactOptions): boolean | undefined =>
 
 /** Asks the store before a limited kit is issued on the strength of DIR's record, since auth can be disabled by hand. */
 async function confirmAuth(workspace: Workspace, options: ArtifactOptions): Promise<boolean | undefined> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   if (options.scope?.authIsOn !== undefined) return reportedAuth(options);
   const wouldIssue =
-    (await expectsAuth(plan, dir)) && (await findUnissuedKits(plan, dir, options.scope?.users)).length > 0;
+    (await expectsAuth(plan, dirState)) && (await findUnissuedKits(plan, dir, options.scope?.users)).length > 0;
   return wouldIssue ? askWhetherAuthIsOn(workspace) : undefined;
 }
 
 async function allArtifactsOf(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   { keepSurplus, keepUserFiles, scope, dropsRoots }: ArtifactOptions,
 ) {
-  if (await needsCaImport(plan, dir)) return [];
+  const { dir } = dirState;
+  if (await needsCaImport(plan, dirState)) return [];
   const selected = scope && (await artifactsInScope(plan, dir, scope));
   if (selected !== undefined) return selected;
   const member = dropsRoots ? memberTrustOf(plan) : await readMemberTrust(plan, dir);
@@ -206,13 +213,13 @@ async function work(
   options: ArtifactOptions,
   interruptedPid: number | undefined,
 ): Promise<readonly ApplyStep[]> {
-  const { plan, dir, now, signal, runtime } = workspace;
+  const { plan, dir, dirState, now, signal, runtime } = workspace;
   const { say } = workspace.report;
   const { detail = say, progress } = options;
   await finishCaSwap(dir);
   await checkMemberSettings(workspace, options);
   const authIsOn = await confirmAuth(workspace, options);
-  const artifacts = await artifactsOf(plan, dir, options, authIsOn);
+  const artifacts = await artifactsOf(plan, dirState, options, authIsOn);
   const swept = await sweep(dir, artifacts);
   const steps = [...(await stepsFor(artifacts, dir, now(), withDefaults(workspace, options)))];
   if (interruptedPid !== undefined || swept > 0) say(describeInterruption(interruptedPid, steps.length, options));
@@ -228,8 +235,8 @@ async function work(
     await checkEndDates(workspace, options);
     await prepare(workspace, run, steps);
     if (steps.length > 0) beginWork();
-    await recordIfNotAdopted(dir);
-    if (authIsOn !== undefined && steps.length > 0) await recordAuth(plan, dir, authIsOn);
+    await recordIfNotAdopted(dirState);
+    if (authIsOn !== undefined && steps.length > 0) await recordAuth(plan, dirState, authIsOn);
     await options.beforeWriting?.();
     await protectKeys(workspace, steps);
     for (const phase of Object.values(artifactPhases)) {
@@ -243,10 +250,10 @@ async function work(
       await mapConcurrent(ofPhase, async (step) => (signal.aborted ? undefined : take(step)), maxAtOnce);
       if (done < steps.length && signal.aborted) throw cancelled(done, steps.length);
     }
-    await updateBundles(plan, dir);
+    await updateBundles(plan, dirState);
     if (options.scope === undefined && !runtime.layout.hasMemberFiles)
       await recordAdoptedMembers(
-        dir,
+        dirState,
         plan.members.map(({ name }) => name),
       );
     return steps;
@@ -276,11 +283,11 @@ async function checkMemberSettings(workspace: Workspace, { scope }: ArtifactOpti
  * @param newCsr - the path of a request that will be replaced before then
  */
 export async function checkArtifacts(workspace: Workspace, options: ArtifactOptions, newCsr?: string): Promise<void> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, dirState, now } = workspace;
   await finishCaSwap(dir);
   await checkMemberSettings(workspace, options);
   await checkEndDates(workspace, options);
-  const artifacts = await artifactsOf(plan, dir, options);
+  const artifacts = await artifactsOf(plan, dirState, options);
   const settled = artifacts.filter((each) => !('csrPath' in each && each.csrPath === newCsr));
   const steps = await stepsFor(settled, dir, now(), withDefaults(workspace, options));
   const run = new ArtifactRunContext(workspace, options.passwords);
@@ -299,7 +306,7 @@ async function prepare(workspace: Workspace, run: ArtifactRunContext, steps: rea
   const written = new Set(
     steps.flatMap(({ artifact }) => ('keyPath' in artifact ? [artifact.path, artifact.keyPath] : artifact.path)),
   );
-  for (const { checkInput } of made) await checkInput(run.dir, written);
+  for (const { checkInput } of made) await checkInput(run.dirState, written);
   const issuing = made.filter(({ phase }) => phase === artifactPhases.certificates);
   if (issuing.length > 0) {
     const compromised = await requireRevocationRecords(run.dir);

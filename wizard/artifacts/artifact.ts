@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { modeOf, setMode } from '#pki';
+import type { DirState } from '../dir/dir-state.ts';
 import { ignoresModes } from '../util/file-modes.ts';
 import type { PkiState } from './reference.ts';
 import type { ArtifactRunContext } from './run-context.ts';
@@ -65,7 +66,7 @@ export interface ArtifactKind<Artifact, Seen> {
    */
   readonly checkKey?: (dir: string, artifact: Artifact, compromised: ReadonlySet<string>) => Promise<void>;
   /** Throws if `make` would lack a file. Called before anything is written, with the paths that the run will write. */
-  readonly checkInput?: (dir: string, artifact: Artifact, written: ReadonlySet<string>) => Promise<void>;
+  readonly checkInput?: (dirState: DirState, artifact: Artifact, written: ReadonlySet<string>) => Promise<void>;
   /** Prompts for secrets. Called before anything is written, for the first step that needs them. */
   readonly prepare?: (run: ArtifactRunContext, artifact: Artifact) => Promise<unknown>;
   /**
@@ -100,7 +101,7 @@ export function createHandler<Artifact extends { readonly path: string }, Seen>(
         seen === undefined ? createChange : (kind.compare(artifact, seen, reference) ?? restricted);
     },
     checkKey: (dir: string, compromised: ReadonlySet<string>) => kind.checkKey?.(dir, artifact, compromised),
-    checkInput: (dir: string, written: ReadonlySet<string>) => kind.checkInput?.(dir, artifact, written),
+    checkInput: (dirState: DirState, written: ReadonlySet<string>) => kind.checkInput?.(dirState, artifact, written),
     prepare: prepare && ((run: ArtifactRunContext) => prepare(run, artifact)),
     /** @returns notes for the user */
     take: async (run: ArtifactRunContext, action: ArtifactChange['action']): Promise<readonly string[]> => {

@@ -6,6 +6,7 @@ import { openHistoryFile } from '../access/history/file.ts';
 import { activeGrants } from '../access/history/grants.ts';
 import { readRecord } from '../dir/applied-plan.ts';
 import { withDirLedgers } from '../dir/authority.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { pkiFolder } from '../dir/layout.ts';
 import { readAppliedPlan } from '../dir/plan-store.ts';
 import { enforcerOf, roleEnds } from '../plan/enforcer.ts';
@@ -26,6 +27,7 @@ export interface UnenforcedDate {
 interface Site {
   readonly plan: Plan;
   readonly dir: string;
+  readonly dirState: DirState;
   now(): Date;
 }
 
@@ -74,13 +76,13 @@ export const enforcerSteps = ({ cluster }: Plan): readonly NextStep[] => [
 
 /** Returns a test for the dates that are in effect already. */
 async function readAccepted(site: Site): Promise<(date: UnenforcedDate) => boolean> {
-  const { dir } = site;
-  const { state } = await readRecord(dir);
+  const { dir, dirState } = site;
+  const { state } = await readRecord(dirState);
   if (state === 'missing' || state === 'damaged') {
     const grants = activeGrants(await openHistoryFile(dir).read());
     return ({ user, endsAt }) => grants.some((each) => each.user === user && isSameEnd(each.until, endsAt));
   }
-  const plan = await readAppliedPlan(dir);
+  const plan = await readAppliedPlan(dirState);
   const applied = plan === undefined ? [] : await findUnenforcedDates({ ...site, plan });
   return ({ what, endsAt }) => applied.some((each) => each.what === what && each.endsAt === endsAt);
 }
@@ -92,7 +94,7 @@ export async function refuseUnenforcedDates(site: Site): Promise<void> {
   const isAccepted = await readAccepted(site);
   const added = found.find((date) => !isAccepted(date));
   if (added === undefined) return;
-  const hint = (await needsCaImport(site.plan, site.dir))
+  const hint = (await needsCaImport(site.plan, site.dirState))
     ? `a portal would enforce it, but needs the CA's key: ${importCaHint()}`
     : enforcerSteps(site.plan);
   throw new WizardError('answer-refused', added.what, { hint });

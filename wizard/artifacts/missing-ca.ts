@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { pathExists } from '#pki';
 import { isAdopted } from '../dir/adoption.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { oldPkiFolder, pkiFolder } from '../dir/layout.ts';
 import { runtimeFor } from '../members/runtime/runtimes.ts';
 import type { Workspace } from '../members/workspace.ts';
@@ -11,9 +12,10 @@ import { WizardError } from '../util/errors/errors.ts';
 import { command } from '../util/errors/hints.ts';
 
 /** Whether DIR has no CA, and may not create one. Commands that issue no certificates still work. */
-export async function needsCaImport(plan: Plan, dir: string): Promise<boolean> {
+export async function needsCaImport(plan: Plan, dirState: DirState): Promise<boolean> {
+  const { dir } = dirState;
   if ((await pathExists(join(dir, pkiFolder))) || (await pathExists(join(dir, oldPkiFolder)))) return false;
-  return !runtimeFor(plan).layout.hasMemberFiles || isAdopted(dir);
+  return !runtimeFor(plan).layout.hasMemberFiles || isAdopted(dirState);
 }
 
 export const importCaHint = (): string =>
@@ -25,6 +27,6 @@ export const missingCaError = (): WizardError =>
   });
 
 /** @throws {@link WizardError} `authority-incomplete` */
-export async function requireCa({ plan, dir }: Workspace): Promise<void> {
-  if (await needsCaImport(plan, dir)) throw missingCaError();
+export async function requireCa({ plan, dirState }: Workspace): Promise<void> {
+  if (await needsCaImport(plan, dirState)) throw missingCaError();
 }

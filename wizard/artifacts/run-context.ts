@@ -1,5 +1,6 @@
 import type { Authority } from '#pki';
 import { openDirAuthority, type PassphraseSource } from '../dir/authority.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { pkiFolder } from '../dir/layout.ts';
 import { readTrustBundle, serverCaFolder } from '../dir/rotation-stage.ts';
 import type { Session } from '../dir/session.ts';
@@ -8,6 +9,7 @@ import type { Plan } from '../plan/plan.ts';
 /** What the steps of one run share. */
 export class ArtifactRunContext {
   readonly dir: string;
+  readonly dirState: DirState;
   readonly now: () => Date;
   readonly passwords: ReadonlyMap<string, string>;
   readonly passphrases: PassphraseSource;
@@ -21,10 +23,17 @@ export class ArtifactRunContext {
   #trust: Promise<string> | undefined;
 
   constructor(
-    { dir, now, passphrases, plan }: Pick<Session, 'dir' | 'now' | 'passphrases'> & { readonly plan?: Plan },
+    {
+      dir,
+      dirState,
+      now,
+      passphrases,
+      plan,
+    }: Pick<Session, 'dir' | 'dirState' | 'now' | 'passphrases'> & { readonly plan?: Plan },
     passwords: ReadonlyMap<string, string> = new Map(),
   ) {
     this.dir = dir;
+    this.dirState = dirState;
     this.now = now;
     this.passwords = passwords;
     this.passphrases = passphrases;

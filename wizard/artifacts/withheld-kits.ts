@@ -6,6 +6,7 @@ import { ClusterError } from '#cluster';
 import { pathExists } from '#pki';
 import { hasAdminFiles } from '../dir/admin-files.ts';
 import { expectsAuth, startsWithAuth } from '../dir/auth-state.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { kitFiles, kitFolder } from '../dir/layout.ts';
 import { isUnavailable, withRootClient } from '../members/client/client.ts';
 import { responseTimeoutMs } from '../members/client/health.ts';
@@ -38,13 +39,13 @@ export async function findUnissuedKits(plan: Plan, dir: string, among?: readonly
  * The names of the users whose kits wait for auth.
  * @param authIsOn - What the store has just reported. Without it, DIR's record decides.
  */
-export async function findWithheldKits(plan: Plan, dir: string, authIsOn?: boolean): Promise<readonly string[]> {
-  return (authIsOn ?? (await expectsAuth(plan, dir))) ? [] : findUnissuedKits(plan, dir);
+export async function findWithheldKits(plan: Plan, dirState: DirState, authIsOn?: boolean): Promise<readonly string[]> {
+  return (authIsOn ?? (await expectsAuth(plan, dirState))) ? [] : findUnissuedKits(plan, dirState.dir);
 }
 
 /** Returns a plan in which these users have no kits, for listing the files that DIR should have. */
-export async function withoutWithheldKits(plan: Plan, dir: string): Promise<Plan> {
-  const withheld = new Set(await findWithheldKits(plan, dir));
+export async function withoutWithheldKits(plan: Plan, dirState: DirState): Promise<Plan> {
+  const withheld = new Set(await findWithheldKits(plan, dirState));
   if (withheld.size === 0) return plan;
   const users = plan.access.users.map((user) =>
     withheld.has(user.name) ? { ...user, key: 'existing' as const } : user,
@@ -60,12 +61,18 @@ export function omitWithheldKits(artifacts: readonly Artifact[], names: readonly
 }
 
 /** Asks the store whether auth is enabled. Undefined if it does not respond, or has never been started. */
-export async function askWhetherAuthIsOn({ plan, dir, signal, runtime }: Workspace): Promise<boolean | undefined> {
-  const hasStarted = (await readStage({ dir, runtime })) === 'started';
-  if (!(await hasAdminFiles(dir)) || (!hasStarted && (await startsWithAuth(plan, dir)))) return undefined;
+export async function askWhetherAuthIsOn({
+  plan,
+  dir,
+  dirState,
+  signal,
+  runtime,
+}: Workspace): Promise<boolean | undefined> {
+  const hasStarted = (await readStage({ dirState, runtime })) === 'started';
+  if (!(await hasAdminFiles(dir)) || (!hasStarted && (await startsWithAuth(plan, dirState)))) return undefined;
   try {
     const options = { signal, timeoutMs: responseTimeoutMs };
-    return (await withRootClient(plan, dir, ({ auth }) => auth.status(options))).enabled;
+    return (await withRootClient(plan, dirState, ({ auth }) => auth.status(options))).enabled;
   } catch (error) {
     // A store that rejects root's files is another cluster, or one that a later step has to repair.
     if (signal.aborted || !(isUnavailable(error) || error instanceof ClusterError || error instanceof WizardError))

@@ -14,11 +14,11 @@ const infrastructureProfiles: readonly string[] = [...Object.values(kubeadmProfi
  * @throws {@link WizardError} `answer-refused`
  */
 export async function requireAuthForClient(workspace: Workspace, request: AdHocIssueRequest): Promise<void> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const { profile, commonName, fileName } = request;
   const isServer = resolveProfile(profile).extendedUsages.includes('serverAuth');
   if (isServer || infrastructureProfiles.includes(profileName(profile))) return;
   if (usersOf(plan).some((user) => user.name === commonName && !isLimited(plan, user))) return;
-  if ((await askWhetherAuthIsOn(workspace)) ?? (await expectsAuth(plan, dir))) return;
+  if ((await askWhetherAuthIsOn(workspace)) ?? (await expectsAuth(plan, dirState))) return;
   throw authDisabledError([commonName || fileName], 'add --before-auth');
 }

@@ -26,6 +26,7 @@ import { implicitAltNames } from '../artifacts/members.ts';
 import { isAdopted } from '../dir/adoption.ts';
 import { withDirLedger } from '../dir/authority.ts';
 import { readKnownChains } from '../dir/authority-history.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { pkiFolder } from '../dir/layout.ts';
 import { tlsHandshake } from '../members/client/handshake.ts';
 import { engineFor } from '../members/engine/engines.ts';
@@ -174,8 +175,9 @@ export const hasOwnRoot = async (dir: string, { certificate, issuers }: Authorit
  * cluster's own.
  * @throws {@link WizardError} `rotation`
  */
-export async function refuseLeavingCompanyCa(dir: string, present: AuthorityChain): Promise<void> {
-  if ((await hasOwnRoot(dir, present)) || (present.issuers.length === 0 && (await isAdopted(dir)))) return;
+export async function refuseLeavingCompanyCa(dirState: DirState, present: AuthorityChain): Promise<void> {
+  if ((await hasOwnRoot(dirState.dir, present)) || (present.issuers.length === 0 && (await isAdopted(dirState))))
+    return;
   const what = `the cluster would leave the root ${rootOf(present).commonName} for a self-signed CA`;
   throw new WizardError('rotation', what, {
     hint: `to stay below it, add --cert and --key with the next CA, or begin with ${command('cert ca-request')}; to leave it, add --self-signed`,

@@ -7,6 +7,7 @@ import { isSignedBy, parseRevocations, readBytes, readCertificates, recordFound,
 import { isAdopted, recordedClients } from '../dir/adoption.ts';
 import { withDirAuthority, withDirLedger, withDirLedgers } from '../dir/authority.ts';
 import { readKnownChains } from '../dir/authority-history.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { maxCrlBytes, pkiFolder } from '../dir/layout.ts';
 import { listCaFolders } from '../dir/rotation-stage.ts';
 import type { Session } from '../dir/session.ts';
@@ -24,8 +25,8 @@ const maxNames = 10;
 const isFile = async (path: string): Promise<boolean> => (await stat(path).catch(() => undefined))?.isFile() === true;
 
 /** The files beside the known clients' certificates, and in `folders`, that may be certificates or revocation lists. */
-async function listCandidates(dir: string, folders: readonly string[]): Promise<readonly string[]> {
-  const known = (await recordedClients(dir)).map(({ file }) => file);
+async function listCandidates(dirState: DirState, folders: readonly string[]): Promise<readonly string[]> {
+  const known = (await recordedClients(dirState)).map(({ file }) => file);
   const paths = new Set(known);
   for (const folder of new Set([...known.map((file) => dirname(file)), ...folders])) {
     const names = (await readdir(folder).catch(() => [])).filter((name) =>
@@ -65,12 +66,12 @@ const readSigningCertificate = async (dir: string): Promise<Certificate | undefi
 /** The certificates of these CAs that are beside those of an adopted cluster's known clients, or in `folders`. */
 export async function findExistingCertificates(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   cas: readonly Certificate[],
   folders: readonly string[] = [],
 ): Promise<readonly FoundCertificate[]> {
   const found: FoundCertificate[] = [];
-  for (const path of await listCandidates(dir, folders)) {
+  for (const path of await listCandidates(dirState, folders)) {
     const chain = await readCertificates(path).catch(() => undefined);
     if (chain === undefined || chain[0].isAuthority || isOfKubeadm(plan, path)) continue;
     if (cas.some((ca) => descendsFrom(chain, ca)))
@@ -85,17 +86,18 @@ export async function findExistingCertificates(
  */
 export async function recordFoundCertificates(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   now: Date,
   folders: readonly string[] = [],
 ): Promise<readonly FoundCertificate[]> {
-  const ca = (await isAdopted(dir)) ? await readSigningCertificate(dir) : undefined;
+  const { dir } = dirState;
+  const ca = (await isAdopted(dirState)) ? await readSigningCertificate(dir) : undefined;
   if (ca === undefined) return [];
-  const found = await findExistingCertificates(plan, dir, [ca], folders);
+  const found = await findExistingCertificates(plan, dirState, [ca], folders);
   return withDirLedger({ dir }, (ledger) => recordFound(ledger, found, now));
 }
 
-type CaSession = Pick<Session, 'dir' | 'now' | 'passphrases'>;
+type CaSession = Pick<Session, 'dir' | 'dirState' | 'now' | 'passphrases'>;
 
 /** Adds entries to the CA's revocation list. The next apply copies it to the members' folders. Needs DIR's lock. */
 export async function importRevocations(
@@ -116,16 +118,16 @@ export async function importRevocations(
  * @returns lines for the user
  */
 export async function importCaHistory(session: CaSession, plan: Plan, caFile: string): Promise<readonly string[]> {
-  const { dir, now } = session;
-  const ca = (await isAdopted(dir)) ? await readSigningCertificate(dir) : undefined;
+  const { dir, dirState, now } = session;
+  const ca = (await isAdopted(dirState)) ? await readSigningCertificate(dir) : undefined;
   if (ca === undefined) return [];
   const folders = [dirname(resolve(caFile))];
   const lines: string[] = [];
-  const added = await recordFoundCertificates(plan, dir, now(), folders);
+  const added = await recordFoundCertificates(plan, dirState, now(), folders);
   const names = [...new Set(added.map(({ certificate }) => quoteIfNeeded(certificate.commonName)))];
   const shown = [...names.slice(0, maxNames), ...(names.length > maxNames ? ['…'] : [])].join(', ');
   if (added.length > 0) lines.push(`recorded ${pluralize(added.length, 'existing certificate')}: ${shown}`);
-  for (const path of await listCandidates(dir, folders)) {
+  for (const path of await listCandidates(dirState, folders)) {
     const revocations = await readBytes(path, maxCrlBytes)
       .then((bytes) => parseRevocations(bytes, path, ca))
       .catch(() => undefined);

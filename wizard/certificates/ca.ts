@@ -26,6 +26,7 @@ import {
 } from '#pki';
 import { authorityArtifact } from '../artifacts/desired.ts';
 import { isAdopted, recordIfNotAdopted } from '../dir/adoption.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { protectFromGit } from '../dir/gitignore.ts';
 import { issuedFolder, membersFolder, pkiFolder, requestedPkiFolder } from '../dir/layout.ts';
 import { withLock } from '../dir/lock.ts';
@@ -45,7 +46,7 @@ import {
   withNeededPeerDomain,
 } from './ca-checks.ts';
 
-type CaSession = Pick<Session, 'dir' | 'signal' | 'now' | 'passphrases'>;
+type CaSession = Pick<Session, 'dir' | 'dirState' | 'signal' | 'now' | 'passphrases'>;
 
 /** A CA that was created elsewhere. */
 export type SuppliedCa = Pick<ImportOptions, 'certificates' | 'key'>;
@@ -53,10 +54,13 @@ export type SuppliedCa = Pick<ImportOptions, 'certificates' | 'key'>;
 /** Shows warnings, if there are any, and rejects if the user does not want to continue. */
 export type ConfirmWarnings = (warnings: readonly string[]) => Promise<void>;
 
-const changeCa = <Result>({ dir, signal }: CaSession, change: (folder: string) => Promise<Result>): Promise<Result> =>
+const changeCa = <Result>(
+  { dir, dirState, signal }: CaSession,
+  change: (folder: string) => Promise<Result>,
+): Promise<Result> =>
   withLock(dir, { signal }, async () => {
     await protectFromGit(dir);
-    await recordIfNotAdopted(dir);
+    await recordIfNotAdopted(dirState);
     return change(join(dir, pkiFolder));
   });
 
@@ -114,14 +118,15 @@ export async function fitPlanToCa(dir: string, plan: Plan): Promise<Plan> {
  * Adapts the plan file to the CA of DIR.
  * @returns notes
  */
-async function adaptPlanFile(dir: string, plan: Plan | undefined): Promise<readonly string[]> {
+async function adaptPlanFile(dirState: DirState, plan: Plan | undefined): Promise<readonly string[]> {
+  const { dir } = dirState;
   if (plan === undefined) return [];
   const ca = await readSigningCa(dir);
   const fitted = await fitNewPlan(dir, plan, ca);
   const notes = omittedNameNotes(fitted, ca);
   const { peerDomain } = fitted.pki;
   if (fitted === plan || peerDomain === undefined) return notes;
-  await editPlan({ dir }, (text) => withPeerDomain(text, peerDomain));
+  await editPlan({ dir, dirState }, (text) => withPeerDomain(text, peerDomain));
   return [...notes, `the plan now has pki.peerDomain: ${peerDomain}, so that etcd members recognize each other`];
 }
 
@@ -141,17 +146,17 @@ export const importCa = (
   { plan, confirmWarnings }: CaChecks,
 ): Promise<readonly string[]> =>
   changeCa(session, async (folder) => {
-    const { dir, signal } = session;
+    const { dir, dirState, signal } = session;
     const now = session.now();
     if (plan !== undefined && (await authorityState(folder)).state === 'absent') {
       const chain = validateAuthorityChain({ ...ca, key: authorityPublicKey(ca.key), now });
       await confirmWarnings([
         ...findPlanConflicts(await fitNewPlan(dir, plan, chain), dir, chain),
         // The members of an adopted cluster may have a CA of their own.
-        ...((await isAdopted(dir)) ? [] : await findLiveConflicts(plan, chain, signal)),
+        ...((await isAdopted(dirState)) ? [] : await findLiveConflicts(plan, chain, signal)),
       ]);
     }
-    return [...(await importAuthority({ ...ca, folder, now })), ...(await adaptPlanFile(dir, plan))];
+    return [...(await importAuthority({ ...ca, folder, now })), ...(await adaptPlanFile(dirState, plan))];
   });
 
 /**
@@ -214,7 +219,7 @@ export const installCa = (
   { plan, confirmWarnings }: CaChecks,
 ): Promise<InstalledCa> =>
   changeCa(session, async (signingFolder) => {
-    const { dir, passphrases } = session;
+    const { dir, dirState, passphrases } = session;
     const now = session.now();
     const signing = await authorityState(signingFolder);
     const certificates = await withAwaitedCertificateFirst(dir, given, now);
@@ -232,7 +237,7 @@ export const installCa = (
       certificate: certificates[0],
       folder,
       isSuccessor,
-      notes: isSuccessor ? notes : [...notes, ...(await adaptPlanFile(dir, plan))],
+      notes: isSuccessor ? notes : [...notes, ...(await adaptPlanFile(dirState, plan))],
     };
   });
 

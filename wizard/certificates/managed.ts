@@ -21,6 +21,7 @@ import type { CertificateArtifact, KeyPairArtifact } from '../artifacts/kinds/ce
 import { kitCredentials } from '../artifacts/kit.ts';
 import { withoutWithheldKits } from '../artifacts/withheld-kits.ts';
 import { withDirLedgers } from '../dir/authority.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { issuedFolder, pkiFolder } from '../dir/layout.ts';
 import { kitUsersOf, type Plan } from '../plan/plan.ts';
 import { findProfile } from '../plan/profiles.ts';
@@ -48,9 +49,10 @@ export interface ManagedCertificate extends CertificateRef {
 }
 
 /** Lists the certificates of the plan, users first, then those created by `cert issue`. Reads none of them. */
-export async function listCertificates(plan: Plan, dir: string): Promise<readonly CertificateRef[]> {
+export async function listCertificates(plan: Plan, dirState: DirState): Promise<readonly CertificateRef[]> {
+  const { dir } = dirState;
   const names = new Map(plannedCertificates(plan, '').map(({ certificate, name }) => [certificate, name]));
-  const ofKits = kitUsersOf(await withoutWithheldKits(plan, dir)).flatMap((user) => kitCredentials(plan, user));
+  const ofKits = kitUsersOf(await withoutWithheldKits(plan, dirState)).flatMap((user) => kitCredentials(plan, user));
   const planned = [...ofKits, ...desiredArtifacts(plan, dir, new Set())].filter(
     (artifact) => artifact.kind === 'key-pair' || artifact.kind === 'certificate',
   );
@@ -66,9 +68,10 @@ export async function listCertificates(plan: Plan, dir: string): Promise<readonl
  */
 export const readManagedCertificates = async (
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   now: Date,
-): Promise<readonly ManagedCertificate[]> => readCertificates(await listCertificates(plan, dir), dir, now);
+): Promise<readonly ManagedCertificate[]> =>
+  readCertificates(await listCertificates(plan, dirState), dirState.dir, now);
 
 /**
  * Reads the listed certificates.

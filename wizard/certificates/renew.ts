@@ -30,7 +30,7 @@ import { beginWork } from '../util/errors/work.ts';
 import { withResource } from '../util/resources.ts';
 import type { ManagedCertificate } from './managed.ts';
 
-interface RenewOptions extends Pick<Session, 'dir' | 'now' | 'passphrases' | 'signal'> {
+interface RenewOptions extends Pick<Session, 'dir' | 'dirState' | 'now' | 'passphrases' | 'signal'> {
   readonly held: readonly ManagedCertificate[];
   /** Validity; by default the plan's. */
   readonly days: number | undefined;
@@ -79,7 +79,7 @@ async function renewalDays(dir: string, { artifact, certificate }: ManagedCertif
  * @throws {@link PkiError}
  */
 export async function renewManagedCertificates(options: RenewOptions): Promise<readonly string[]> {
-  const { dir, held, newKey, now, passphrases, signal, progress } = options;
+  const { dir, dirState, held, newKey, now, passphrases, signal, progress } = options;
   if (newKey) refuseElsewhere(held);
   else if (held.length > 0) refuseCompromised(held, await requireRevocationRecords(dir));
   // A new key needs neither of the old files, but it does need the rest of a kit or a member's folder.
@@ -89,7 +89,7 @@ export async function renewManagedCertificates(options: RenewOptions): Promise<r
     if (artifact.path.startsWith(membersFolder)) await requirePeerNameKept(dir, artifact.request.names);
   return withResource(new AsyncDisposableStack(), async (opened) => {
     opened.use(await takeLock(dir));
-    const run = opened.use(new ArtifactRunContext({ dir, now, passphrases }));
+    const run = opened.use(new ArtifactRunContext({ dir, dirState, now, passphrases }));
     const notes: string[] = [];
     const renewals = await mapConcurrent(
       held,

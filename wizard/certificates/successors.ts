@@ -2,6 +2,7 @@
 
 import { haveSameKey, type Ledger, type LedgerEntry, stateOf } from '#pki';
 import { withDirLedgers } from '../dir/authority.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { certificateOwner } from '../plan/gateway-certificate.ts';
 import type { Plan } from '../plan/plan.ts';
 import { findCertificatePem, selectFromLedgers } from './find.ts';
@@ -31,9 +32,10 @@ function shareKey(ledgers: readonly Ledger[], ...pair: readonly [LedgerEntry, Le
 export async function findSuccessors(
   entries: readonly LedgerEntry[],
   readPlan: () => Promise<Plan | undefined>,
-  dir: string,
+  dirState: DirState,
   now: Date,
 ): Promise<ReadonlyMap<string, string>> {
+  const { dir } = dirState;
   const candidates = await withDirLedgers({ dir }, (ledgers) =>
     entries
       .filter((entry) => stateOf(entry, now) === 'issued')
@@ -43,7 +45,7 @@ export async function findSuccessors(
   if (candidates.length === 0) return new Map();
   const plan = await readPlan();
   const subjects = new Set(candidates.map(({ entry }) => entry.subject));
-  const listed = plan === undefined ? [] : await listCertificates(plan, dir);
+  const listed = plan === undefined ? [] : await listCertificates(plan, dirState);
   const files = listed.filter(({ artifact }) => subjects.has(artifact.request.commonName));
   // The ledger can be listed with damaged files, too.
   const held = await readCertificates(files, dir, now).catch(() => []);

@@ -1,6 +1,7 @@
 // The administrator's user name and password, for an adopted etcd that does not accept a certificate as a login.
 
 import * as z from 'zod';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 const loginSchema = z.object({ user: z.string(), password: z.string() });
@@ -26,7 +27,7 @@ export const fallbackLogin = new StateSection('fallbackLogin', loginSchema);
  * Returns the login that commands should use, if any. A damaged state.json counts as no login, because commands such as
  * `status` and `down` have to keep working.
  */
-export async function readAdminLogin(dir: string): Promise<AdminLogin | undefined> {
-  const read = (section: StateSection<AdminLogin>) => section.read(dir).catch(() => undefined);
+export async function readAdminLogin(dirState: DirState): Promise<AdminLogin | undefined> {
+  const read = (section: StateSection<AdminLogin>) => section.read(dirState).catch(() => undefined);
   return (await read(fallbackLogin)) ?? read(adoptedLogin);
 }

@@ -7,6 +7,7 @@ import { WizardError } from '../util/errors/errors.ts';
 import { quoteValue } from '../util/format.ts';
 import { adminFiles, adoptedFiles } from './admin-files.ts';
 import { isAdopted, recordAdoptedUsers } from './adoption.ts';
+import type { DirState } from './dir-state.ts';
 import { adoptedFolder, pkiFolder } from './layout.ts';
 
 /** Compares keys: every kubeadm cluster names its CA etcd-ca, and a renewed CA certificate keeps its key. */
@@ -23,8 +24,12 @@ async function readFirstPresent(dir: string, files: readonly string[]) {
  * Refuses to import a CA that the adopted cluster does not trust. Does nothing if the cluster was not adopted.
  * @throws {@link WizardError} `authority-differs`
  */
-export async function requireAdoptedCa(dir: string, chain: readonly [Certificate, ...Certificate[]]): Promise<void> {
-  if (!(await isAdopted(dir))) return;
+export async function requireAdoptedCa(
+  dirState: DirState,
+  chain: readonly [Certificate, ...Certificate[]],
+): Promise<void> {
+  const { dir } = dirState;
+  if (!(await isAdopted(dirState))) return;
   const trusted = await readFirstPresent(dir, [adoptedFiles.ca, (await adminFiles(dir)).ca]);
   if (trusted === undefined || haveCommonCa(chain, trusted.certificates)) return;
   throw new WizardError(
@@ -56,7 +61,7 @@ export async function requireSameCa(dir: string, pem: Buffer, where: string): Pr
  * Deletes what DIR knows about the adopted CA. Call it once a rotation has replaced that CA, because none of its
  * certificates is accepted any more.
  */
-export async function forgetAdoptedCa(dir: string): Promise<void> {
-  await rm(join(dir, adoptedFolder), { recursive: true, force: true });
-  await recordAdoptedUsers(dir, undefined);
+export async function forgetAdoptedCa(dirState: DirState): Promise<void> {
+  await rm(join(dirState.dir, adoptedFolder), { recursive: true, force: true });
+  await recordAdoptedUsers(dirState, undefined);
 }

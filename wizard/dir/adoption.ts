@@ -2,8 +2,9 @@
 
 import { join } from 'node:path';
 import * as z from 'zod';
-import { pathExists, readTextIfPresent } from '#pki';
-import { adoptedFolder, kitsFolder, membersFolder, pkiFolder, planFile } from './layout.ts';
+import { pathExists } from '#pki';
+import { type DirState, textOf } from './dir-state.ts';
+import { adoptedFolder, kitsFolder, membersFolder, pkiFolder } from './layout.ts';
 import { StateSection } from './state.ts';
 
 /** The first line of a plan written by `quorate adopt`. It marks the adoption if state.json has no record of it. */
@@ -41,72 +42,76 @@ const users = new StateSection('adoptedUsers', z.array(userSchema));
  * Records the users that the store had at the adoption. They may have certificates that Quorate has never seen.
  * @param names - Undefined deletes the record, once the adopted CA is no longer trusted.
  */
-export const recordAdoptedUsers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
+export const recordAdoptedUsers = (dirState: DirState, names: readonly string[] | undefined): Promise<void> =>
   users.write(
-    dir,
+    dirState,
     names?.map((name) => ({ name, isRemoved: false })),
   );
 
-export const readAdoptedUsers = async (dir: string): Promise<readonly AdoptedUser[]> => (await users.read(dir)) ?? [];
+export const readAdoptedUsers = async (dirState: DirState): Promise<readonly AdoptedUser[]> =>
+  (await users.read(dirState)) ?? [];
 
-export const currentAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
-  (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? [] : name));
+export const currentAdoptedUsers = async (dirState: DirState): Promise<readonly string[]> =>
+  (await readAdoptedUsers(dirState)).flatMap(({ name, isRemoved }) => (isRemoved ? [] : name));
 
-export const removedAdoptedUsers = async (dir: string): Promise<readonly string[]> =>
-  (await readAdoptedUsers(dir)).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
+export const removedAdoptedUsers = async (dirState: DirState): Promise<readonly string[]> =>
+  (await readAdoptedUsers(dirState)).flatMap(({ name, isRemoved }) => (isRemoved ? name : []));
 
 /**
  * Marks adopted users as removed. Also pass a user who was added later, if a certificate from before the adoption has
  * their name.
  */
 export async function recordRemovalOfAdoptedUsers(
-  dir: string,
+  dirState: DirState,
   names: readonly string[],
   hadOnlyPassword = false,
 ): Promise<void> {
   if (names.length === 0) return;
   const removed = names.map((name) => ({ name, isRemoved: true, ...(hadOnlyPassword && { hadOnlyPassword }) }));
-  await users.update(dir, (all = []) => [...all.filter(({ name }) => !names.includes(name)), ...removed]);
+  await users.update(dirState, (all = []) => [...all.filter(({ name }) => !names.includes(name)), ...removed]);
 }
 
-export const recordClients = (dir: string, found: readonly KnownClient[]): Promise<void> =>
-  clients.write(dir, [...found]);
+export const recordClients = (dirState: DirState, found: readonly KnownClient[]): Promise<void> =>
+  clients.write(dirState, [...found]);
 
-export const recordedClients = async (dir: string): Promise<readonly KnownClient[]> => (await clients.read(dir)) ?? [];
+export const recordedClients = async (dirState: DirState): Promise<readonly KnownClient[]> =>
+  (await clients.read(dirState)) ?? [];
 
 /**
  * Records the members that Quorate has not taken over. Pass undefined once the adopted cluster is gone.
  * @param names - undefined once the adopted cluster is gone
  */
-export const recordAdoptedMembers = (dir: string, names: readonly string[] | undefined): Promise<void> =>
-  members.write(dir, names && [...names]);
+export const recordAdoptedMembers = (dirState: DirState, names: readonly string[] | undefined): Promise<void> =>
+  members.write(dirState, names && [...names]);
 
-export const forgetAdoptedMember = (dir: string, name: string): Promise<void> =>
-  members.update(dir, (names) => names?.filter((each) => each !== name));
+export const forgetAdoptedMember = (dirState: DirState, name: string): Promise<void> =>
+  members.update(dirState, (names) => names?.filter((each) => each !== name));
 
 /** The members that `quorate deploy` has not taken over yet; undefined if Quorate set up the cluster. */
-export async function adoptedMembers(dir: string): Promise<ReadonlySet<string> | undefined> {
-  const names = await members.read(dir);
+export async function adoptedMembers(dirState: DirState): Promise<ReadonlySet<string> | undefined> {
+  const names = await members.read(dirState);
   return names && new Set(names);
 }
 
 /** Set if DIR was set up from a copy of an adopted cluster's plan, which still begins with `adoptedHeader`. */
 const newCluster = new StateSection('isNewCluster', z.literal(true));
 
-const hasAdoptedHeader = async (dir: string): Promise<boolean> =>
-  ((await readTextIfPresent(join(dir, planFile)).catch(() => '')) ?? '').includes(adoptedHeader);
+const hasAdoptedHeader = async ({ planFile }: DirState): Promise<boolean> =>
+  (await textOf(planFile).catch(() => '')).includes(adoptedHeader);
 
 /** The comment in the plan counts only beside credentials or a CA, because the plan may be a copy in an empty DIR. */
-async function isAdoptedWithoutRecord(dir: string): Promise<boolean> {
-  if (!(await hasAdoptedHeader(dir)) || (await newCluster.read(dir))) return false;
+async function isAdoptedWithoutRecord(dirState: DirState): Promise<boolean> {
+  if (!(await hasAdoptedHeader(dirState)) || (await newCluster.read(dirState))) return false;
   const folders = [kitsFolder, adoptedFolder, pkiFolder, membersFolder];
-  return (await Promise.all(folders.map((folder) => pathExists(join(dir, folder))))).includes(true);
+  return (await Promise.all(folders.map((folder) => pathExists(join(dirState.dir, folder))))).includes(true);
 }
 
-export const isAdopted = async (dir: string): Promise<boolean> =>
-  (await clients.read(dir)) !== undefined || (await members.read(dir)) !== undefined || isAdoptedWithoutRecord(dir);
+export const isAdopted = async (dirState: DirState): Promise<boolean> =>
+  (await clients.read(dirState)) !== undefined ||
+  (await members.read(dirState)) !== undefined ||
+  isAdoptedWithoutRecord(dirState);
 
 /** Call it before DIR gets its first CA or kit. With those, the comment in a copied plan would look like an adoption. */
-export async function recordIfNotAdopted(dir: string): Promise<void> {
-  if ((await hasAdoptedHeader(dir)) && !(await isAdopted(dir))) await newCluster.write(dir, true);
+export async function recordIfNotAdopted(dirState: DirState): Promise<void> {
+  if ((await hasAdoptedHeader(dirState)) && !(await isAdopted(dirState))) await newCluster.write(dirState, true);
 }

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { isFilesOnly, type Plan } from '../plan/plan.ts';
 import { isAdopted } from './adoption.ts';
+import type { DirState } from './dir-state.ts';
 import { isRunRecorded, recordRun } from './has-run.ts';
 import { StateSection } from './state.ts';
 
@@ -10,39 +11,41 @@ import { StateSection } from './state.ts';
 const section = new StateSection('auth', z.enum(['enabled', 'disabled', 'installers']));
 
 /** Whether the cluster has auth from its first start on. The included store has; etcd only if Quorate starts it. */
-export async function startsWithAuth(plan: Plan, dir: string): Promise<boolean> {
+export async function startsWithAuth(plan: Plan, dirState: DirState): Promise<boolean> {
   const { engine, run } = plan.cluster;
-  return !(await isAdopted(dir)) && (engine === 'included' || (run !== 'statefulset' && !isFilesOnly(plan)));
+  return !(await isAdopted(dirState)) && (engine === 'included' || (run !== 'statefulset' && !isFilesOnly(plan)));
 }
 
 /** Whether auth has ever been enabled. Without a record of auth, a cluster that has run counts, unless it is adopted. */
-export async function hasHadAuth(plan: Plan, dir: string): Promise<boolean> {
-  if (await startsWithAuth(plan, dir)) return true;
-  const state = await section.read(dir);
-  return state === undefined ? !(await isAdopted(dir)) && isRunRecorded(dir) : state === 'enabled';
+export async function hasHadAuth(plan: Plan, dirState: DirState): Promise<boolean> {
+  if (await startsWithAuth(plan, dirState)) return true;
+  const state = await section.read(dirState);
+  return state === undefined ? !(await isAdopted(dirState)) && isRunRecorded(dirState) : state === 'enabled';
 }
 
 /** Whether auth is enabled, or will be when the cluster starts, unless someone has disabled it. */
-export const expectsAuth = async (plan: Plan, dir: string): Promise<boolean> =>
-  (await hasHadAuth(plan, dir)) || (await section.read(dir)) === 'installers';
+export const expectsAuth = async (plan: Plan, dirState: DirState): Promise<boolean> =>
+  (await hasHadAuth(plan, dirState)) || (await section.read(dirState)) === 'installers';
 
 /** Records what the store has reported. A cluster that has had auth stays recorded as such. */
-export async function recordAuth(plan: Plan, dir: string, isEnabled: boolean): Promise<void> {
-  if (!(await hasHadAuth(plan, dir))) await section.write(dir, isEnabled ? 'enabled' : 'disabled');
+export async function recordAuth(plan: Plan, dirState: DirState, isEnabled: boolean): Promise<void> {
+  if (await hasHadAuth(plan, dirState)) return;
+  // `status` records this without DIR's lock, so it may have seen auth since the state was loaded.
+  await section.update(dirState, (state) => (isEnabled || state === 'enabled' ? 'enabled' : 'disabled'));
 }
 
-export async function recordInstallersWithAuth(plan: Plan, dir: string): Promise<void> {
-  if (!(await hasHadAuth(plan, dir)) && !(await isAdopted(dir)))
-    await section.update(dir, (state) => state ?? 'installers');
+export async function recordInstallersWithAuth(plan: Plan, dirState: DirState): Promise<void> {
+  if (!(await hasHadAuth(plan, dirState)) && !(await isAdopted(dirState)))
+    await section.update(dirState, (state) => state ?? 'installers');
 }
 
-export const forgetAuth = (dir: string): Promise<void> => section.write(dir, undefined);
+export const forgetAuth = (dirState: DirState): Promise<void> => section.write(dirState, undefined);
 
 /**
  * Records that a command saw the store run with auth. A cluster from installers needs no further command, so this may
  * be the only record. Errors are ignored, so that commands that only report still work in a read-only DIR.
  */
-export const recordSighting = (plan: Plan, dir: string): Promise<void> =>
-  recordAuth(plan, dir, true)
-    .then(() => recordRun(plan, dir))
+export const recordSighting = (plan: Plan, dirState: DirState): Promise<void> =>
+  recordAuth(plan, dirState, true)
+    .then(() => recordRun(plan, dirState))
     .catch(() => undefined);

@@ -17,6 +17,7 @@ import { WizardError } from '../util/errors/errors.ts';
 import type { SkippedCheck } from '../util/errors/skipped.ts';
 import { withResource } from '../util/resources.ts';
 import { requireRevocationRecords } from './compromised-keys.ts';
+import type { DirState } from './dir-state.ts';
 import { pkiFolder } from './layout.ts';
 import { readDirPlan } from './plan-store.ts';
 import { listCaFolders } from './rotation-stage.ts';
@@ -33,6 +34,7 @@ export const noPassphrases: PassphraseSource = { open: (use) => use(), forNew: a
 export interface AuthorityContext {
   /** DIR, absolute. */
   readonly dir: string;
+  readonly dirState: DirState;
   /** If it is absent, no passphrase is asked for. */
   readonly passphrases?: PassphraseSource | undefined;
   /** The plan whose end dates limit certificates. By default, it is the applied plan. */
@@ -63,7 +65,7 @@ function latestExpiryFor(plan: Plan | undefined, { commonName, notAfter }: LeafR
  * @throws {@link WizardError} `cancelled`
  */
 export async function openDirAuthority(
-  { dir, passphrases = noPassphrases, plan }: AuthorityContext,
+  { dir, dirState, passphrases = noPassphrases, plan }: AuthorityContext,
   folder = pkiFolder,
 ): Promise<Authority> {
   const authority = await passphrases.open((passphrase) => openAuthority(join(dir, folder), passphrase));
@@ -74,7 +76,7 @@ export async function openDirAuthority(
     return keys;
   };
   authority.latestExpiry = async (request, now) =>
-    latestExpiryFor(plan ?? (await readDirPlan({ dir }))?.plan, request, now);
+    latestExpiryFor(plan ?? (await readDirPlan({ dirState }))?.plan, request, now);
   return authority;
 }
 

@@ -4,6 +4,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import * as z from 'zod';
 import { knownAuthorities } from './authority-history.ts';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 /** Identifies a CA by its public key, which outlasts a renewal of its certificate. */
@@ -17,15 +18,15 @@ export const authorityKeyId = (certificate: string | Buffer): string =>
 const section = new StateSection('formerAuthorities', z.array(z.string()));
 
 /** The key IDs of the signing CAs that DIR has or had. A root does not count, because clusters may share one. */
-export async function readClusterAuthorities(dir: string): Promise<ReadonlySet<string>> {
-  const signing = (await knownAuthorities(dir)).flatMap(({ chain }) => chain.slice(0, 1));
+export async function readClusterAuthorities(dirState: DirState): Promise<ReadonlySet<string>> {
+  const signing = (await knownAuthorities(dirState.dir)).flatMap(({ chain }) => chain.slice(0, 1));
   const present = signing.map((der) => authorityKeyId(Buffer.from(der, 'base64')));
-  return new Set([...present, ...((await section.read(dir)) ?? [])]);
+  return new Set([...present, ...((await section.read(dirState)) ?? [])]);
 }
 
 /** Saves the key IDs of DIR's CAs. Call it before a CA leaves DIR. */
-export async function recordClusterAuthorities(dir: string): Promise<void> {
-  await section.write(dir, [...(await readClusterAuthorities(dir))]);
+export async function recordClusterAuthorities(dirState: DirState): Promise<void> {
+  await section.write(dirState, [...(await readClusterAuthorities(dirState))]);
 }
 
 /**

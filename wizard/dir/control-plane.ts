@@ -14,6 +14,7 @@ import {
 } from '#pki';
 import { apiServerUser } from '../plan/applications.ts';
 import type { Plan } from '../plan/plan.ts';
+import type { DirState } from './dir-state.ts';
 import { kitFiles, kubeadmFolder } from './layout.ts';
 import { StateSection } from './state.ts';
 
@@ -69,21 +70,22 @@ export async function currentControlPlaneCopy(dir: string): Promise<ControlPlane
 }
 
 /** Records that a host has what DIR/kubeadm contains now. */
-export async function recordControlPlaneCopy(dir: string, host: string, folder?: string): Promise<void> {
-  const copy = await currentControlPlaneCopy(dir);
+export async function recordControlPlaneCopy(dirState: DirState, host: string, folder?: string): Promise<void> {
+  const copy = await currentControlPlaneCopy(dirState.dir);
   if (copy !== undefined)
-    await controlPlaneCopies.update(dir, (copies) => ({ ...copies, [host]: { ...copy, folder } }));
+    await controlPlaneCopies.update(dirState, (copies) => ({ ...copies, [host]: { ...copy, folder } }));
 }
 
 /** Updates DIR/kubeadm, if `quorate kubeadm` has created it, from the API server's client kit. */
-export async function updateKubeadmFiles(dir: string): Promise<void> {
+export async function updateKubeadmFiles(dirState: DirState): Promise<void> {
+  const { dir } = dirState;
   if (
     !(await isFolder(join(dir, kubeadmFolder))) ||
     (await readTextIfPresent(join(dir, kit.certificate))) === undefined
   )
     return;
   // Without any record, assume that the existing files were distributed.
-  if ((await controlPlaneCopies.read(dir)) === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
+  if ((await controlPlaneCopies.read(dirState)) === undefined) await recordControlPlaneCopy(dirState, manualCopyHost);
   for (const { from, name, mode } of controlPlaneFiles) {
     const path = join(dir, kubeadmFolder, name);
     const content = await readText(join(dir, from));
@@ -97,10 +99,10 @@ export async function updateKubeadmFiles(dir: string): Promise<void> {
  */
 export async function controlPlaneCopiesInUse(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
 ): Promise<readonly (readonly [host: string, ControlPlaneCopy])[]> {
   if (!plan.access.users.some(({ name }) => name === apiServerUser)) return [];
-  const copies = (await controlPlaneCopies.read(dir)) ?? {};
+  const copies = (await controlPlaneCopies.read(dirState)) ?? {};
   return (plan.controlPlane?.hosts ?? [manualCopyHost]).flatMap((host) => {
     const copy = copies[host] ?? copies[manualCopyHost];
     return copy === undefined ? [] : [[host, copy] as const];
@@ -108,11 +110,11 @@ export async function controlPlaneCopiesInUse(
 }
 
 /** The hosts of the plan that lack what DIR/kubeadm contains. */
-export async function outdatedControlPlaneHosts(plan: Plan, dir: string): Promise<readonly string[]> {
+export async function outdatedControlPlaneHosts(plan: Plan, dirState: DirState): Promise<readonly string[]> {
   const hosts = plan.access.users.some(({ name }) => name === apiServerUser) ? plan.controlPlane?.hosts : undefined;
-  const current = hosts && (await currentControlPlaneCopy(dir));
+  const current = hosts && (await currentControlPlaneCopy(dirState.dir));
   if (hosts === undefined || current === undefined) return [];
-  const copies = (await controlPlaneCopies.read(dir)) ?? {};
+  const copies = (await controlPlaneCopies.read(dirState)) ?? {};
   const folder = controlPlaneFolder(plan);
   const isCurrent = (copy: ControlPlaneCopy | undefined): boolean =>
     copy?.serial === current.serial &&

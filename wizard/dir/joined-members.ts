@@ -3,19 +3,20 @@
 
 import * as z from 'zod';
 import type { Plan } from '../plan/plan.ts';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 const section = new StateSection('joinedMembers', z.array(z.string()));
 
-export const recordJoinedMembers = (dir: string, names: readonly string[]): Promise<void> =>
-  section.update(dir, (known = []) => [...new Set([...known, ...names])]);
+export const recordJoinedMembers = (dirState: DirState, names: readonly string[]): Promise<void> =>
+  section.update(dirState, (known = []) => [...new Set([...known, ...names])]);
 
-export const forgetJoinedMembers = (dir: string, names: readonly string[]): Promise<void> =>
-  section.update(dir, (known) => known?.filter((name) => !names.includes(name)));
+export const forgetJoinedMembers = (dirState: DirState, names: readonly string[]): Promise<void> =>
+  section.update(dirState, (known) => known?.filter((name) => !names.includes(name)));
 
 /** Sets `joins` for these members. A damaged state.json is reported by the commands that write members' files. */
-export async function withJoinedMembers(plan: Plan, dir: string): Promise<Plan> {
-  const names = await section.read(dir).catch(() => undefined);
+export async function withJoinedMembers(plan: Plan, dirState: DirState): Promise<Plan> {
+  const names = await section.read(dirState).catch(() => undefined);
   if (names === undefined || names.length === 0) return plan;
   return {
     ...plan,

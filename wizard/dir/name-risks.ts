@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathExists, stateOf } from '#pki';
 import { type AdoptedUser, readAdoptedUsers } from './adoption.ts';
 import { withDirLedger, withDirLedgers } from './authority.ts';
+import type { DirState } from './dir-state.ts';
 import { pkiFolder } from './layout.ts';
 import { readUnconfirmedRevocations, type UnconfirmedRevocation } from './unconfirmed-revocations.ts';
 
@@ -34,11 +35,12 @@ async function mayHaveValidCertificate(dir: string, user: AdoptedUser, now: Date
  * name without a record of its own therefore gets the record that has the same revocation time.
  */
 async function unconfirmedByName(
-  dir: string,
+  dirState: DirState,
   names: readonly string[],
   now: Date,
 ): Promise<ReadonlyMap<string, readonly UnconfirmedRevocation[]>> {
-  const all = await readUnconfirmedRevocations(dir, now);
+  const { dir } = dirState;
+  const all = await readUnconfirmedRevocations(dirState, now);
   if (all.length === 0) return new Map();
   return withDirLedgers({ dir }, (ledgers) => {
     const byTime = new Map(all.map((each) => [ledgers[0].revocationOf(each.serial)?.at, each]));
@@ -58,14 +60,18 @@ async function unconfirmedByName(
  * Returns a risk for each name that is not safe to give to a new user. Commands and the portal both use this rule.
  * @returns No entry for a name that is safe.
  */
-export async function findNameRisks(dir: string, names: readonly string[], now: Date): Promise<readonly NameRisk[]> {
+export async function findNameRisks(
+  dirState: DirState,
+  names: readonly string[],
+  now: Date,
+): Promise<readonly NameRisk[]> {
   if (names.length === 0) return [];
-  const adopted = new Map((await readAdoptedUsers(dir)).map((user) => [user.name, user]));
-  const byName = await unconfirmedByName(dir, names, now);
+  const adopted = new Map((await readAdoptedUsers(dirState)).map((user) => [user.name, user]));
+  const byName = await unconfirmedByName(dirState, names, now);
   const risks: NameRisk[] = [];
   for (const name of names) {
     const user = adopted.get(name);
-    const hasUnknownCertificate = user?.isRemoved === true && (await mayHaveValidCertificate(dir, user, now));
+    const hasUnknownCertificate = user?.isRemoved === true && (await mayHaveValidCertificate(dirState.dir, user, now));
     const unconfirmed = byName.get(name) ?? [];
     if (hasUnknownCertificate || unconfirmed.length > 0) risks.push({ name, hasUnknownCertificate, unconfirmed });
   }

@@ -1,6 +1,7 @@
 // The hashes of the passwords that Quorate has set. A snapshot may have earlier ones, and a lost cluster can't be asked.
 
 import * as z from 'zod';
+import type { DirState } from './dir-state.ts';
 import { hashPassword } from './passwords.ts';
 import { StateSection } from './state.ts';
 
@@ -20,19 +21,19 @@ export const unsetRevision = Number.MAX_SAFE_INTEGER;
 
 const section = new StateSection('passwordHashes', z.array(entrySchema));
 
-export const readRecordedPasswords = async (dir: string): Promise<readonly RecordedPassword[]> =>
-  (await section.read(dir)) ?? [];
+export const readRecordedPasswords = async (dirState: DirState): Promise<readonly RecordedPassword[]> =>
+  (await section.read(dirState)) ?? [];
 
 /** @param password - Undefined if it was removed. Removing it again is not recorded. */
 export async function recordPassword(
-  dir: string,
+  dirState: DirState,
   name: string,
   password: string | undefined,
   revision: number,
 ): Promise<void> {
   const hash = password === undefined ? '' : await hashPassword(password);
   const entry = { name, hash, at: new Date().toISOString(), revision };
-  await section.update(dir, (entries = []) =>
+  await section.update(dirState, (entries = []) =>
     entries.some((each) => each.name === name && each.hash === hash)
       ? entries
       : [...entries.filter((each) => each.name !== name), entry],

@@ -1,7 +1,6 @@
 // Works out what a command's edit does to the plan file and to the record, and writes nothing.
 
-import { join } from 'node:path';
-import { PkiError, readText } from '#pki';
+import { PkiError } from '#pki';
 import { isMapping } from '../plan/differences.ts';
 import { type Merged, mergeEdits } from '../plan/merge.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -11,6 +10,8 @@ import { readYamlValue } from '../plan/yaml-text.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { command } from '../util/errors/hints.ts';
 import { type PlanRecord, readRecord } from './applied-plan.ts';
+import type { DirState } from './dir-state.ts';
+import { textOf } from './dir-state.ts';
 import { planFile } from './layout.ts';
 import { parseDirPlan, parseOwnPlan, readPlanFile } from './plan-store.ts';
 import { findOutdatedPlan, latestRevision } from './revisions.ts';
@@ -36,7 +37,7 @@ export type MergeGuard = (plans: Readonly<Record<'base' | 'ours' | 'merged', unk
   readonly undone: readonly string[];
 };
 
-export interface PlanEditor extends Pick<Session, 'dir' | 'edited' | 'isUrgent'> {
+export interface PlanEditor extends Pick<Session, 'dir' | 'dirState' | 'edited' | 'isUrgent'> {
   readonly guardMerge?: MergeGuard;
 }
 
@@ -73,8 +74,8 @@ const mergeInto = (theirs: string, { base, ours }: Edit): Merged =>
 const repeatIn = (theirs: string, edit: Edit): string =>
   theirs === edit.base ? edit.ours : withValue(theirs, mergeInto(theirs, edit).value);
 
-const mistakeIn = (dir: string, text: string): Promise<unknown> =>
-  parseDirPlan(dir, text).then(
+const mistakeIn = (dirState: DirState, text: string): Promise<unknown> =>
+  parseDirPlan(dirState, text).then(
     () => undefined,
     (error: unknown) => error,
   );
@@ -109,17 +110,17 @@ async function editPlanFile(
   written: string,
   edit: Edit,
 ): Promise<{ readonly text: string; readonly warning?: string }> {
-  const { dir, isUrgent = false } = editor;
-  const mistake = written === edit.base ? undefined : await mistakeIn(dir, await readText(join(dir, planFile)));
+  const { dirState, isUrgent = false } = editor;
+  const mistake = written === edit.base ? undefined : await mistakeIn(dirState, await textOf(editor.dirState.planFile));
   if (!isMapping(readYamlValue(written))) throw mistake;
-  const outdated = await findOutdatedPlan(dir, record, written);
+  const outdated = await findOutdatedPlan(dirState, record, written);
   if (outdated !== undefined) throw mistake ?? outdated;
   if (written === edit.base) return { text: edit.ours };
   const { value, conflicts, undone } = mergeIntoFile(editor, record, written, edit);
   if (conflicts.length > 0 && (mistake !== undefined || !isUrgent))
     throw mistake ?? conflictError(conflicts.join(', '));
   const text = withValue(written, value);
-  const becomesInvalid = mistake === undefined && (await mistakeIn(dir, text)) !== undefined;
+  const becomesInvalid = mistake === undefined && (await mistakeIn(dirState, text)) !== undefined;
   if (becomesInvalid && !isUrgent) throw conflictError('the plan, which would become invalid');
   if (conflicts.length === 0 && !becomesInvalid) return { text };
   const what = conflicts.join(', ') || 'the plan';
@@ -134,8 +135,8 @@ async function editPlanFile(
  * Without a record, an outdated plan may lack the access that a command revokes, while a newer copy still has it. The
  * revision then has to rise although no text changes.
  */
-const isOnlyPlanOutdated = async (dir: string, record: PlanRecord, written: string): Promise<boolean> =>
-  record.text === undefined && (await findOutdatedPlan(dir, record, written)) !== undefined;
+const isOnlyPlanOutdated = async (dirState: DirState, record: PlanRecord, written: string): Promise<boolean> =>
+  record.text === undefined && (await findOutdatedPlan(dirState, record, written)) !== undefined;
 
 /**
  * Applies an edit to the plan that the command works with, and checks the result.
@@ -145,15 +146,15 @@ const isOnlyPlanOutdated = async (dir: string, record: PlanRecord, written: stri
  * @throws {@link PkiError} for file system errors
  */
 export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Explain): Promise<PlanDraft> {
-  const { dir, edited, isUrgent = false } = editor;
-  const record = await readRecord(dir);
-  const written = (await readPlanFile(dir, record)) ?? '';
+  const { dirState, edited, isUrgent = false } = editor;
+  const record = await readRecord(dirState);
+  const written = (await readPlanFile(dirState, record)) ?? '';
   const base = edited?.text ?? record.text ?? written;
   const { plan: before } = await parseOwnPlan(editor, base);
   const ours = edit(base, before);
-  const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dir, record, written));
+  const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dirState, record, written));
   if (ours === base && !mayEditNewer) return { before, plan: before, texts: undefined };
-  const revision = Math.max(await latestRevision(dir, record), revisionOf(written)) + 1;
+  const revision = Math.max(await latestRevision(dirState, record), revisionOf(written)) + 1;
   const own = withRevision(ours, revision);
   const { plan } = await parseOwnPlan(editor, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));
   const { text, ...remark } = await editPlanFile(editor, record, written, { base, ours }).catch((error: unknown) => {

@@ -15,20 +15,23 @@ import type { Session } from './session.ts';
  * Makes a text the record, unless it is invalid, as a part of the pending edits may be. A raised revision is logged.
  * @returns Whether the record has this text now.
  */
-export function replaceRecord({ dir, now }: Pick<Session, 'dir' | 'now'>, text: string): Promise<boolean> {
+export function replaceRecord(
+  { dir, dirState, now }: Pick<Session, 'dir' | 'dirState' | 'now'>,
+  text: string,
+): Promise<boolean> {
   return withLock(dir, {}, async () => {
-    const record = await readRecord(dir);
+    const record = await readRecord(dirState);
     if (text === record.text) return true;
-    const parsed = await parseDirPlan(dir, text).catch((error: unknown) => {
+    const parsed = await parseDirPlan(dirState, text).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;
     });
     if (parsed === undefined) return false;
-    const isRaised = revisionOf(text) > (await latestRevision(dir, record));
+    const isRaised = revisionOf(text) > (await latestRevision(dirState, record));
     // The old text may have a mistake that is tolerated only while it is the record.
-    const before = isRaised && record.text && (await parseDirPlan(dir, record.text)).plan;
-    await writeRecord(dir, text);
+    const before = isRaised && record.text && (await parseDirPlan(dirState, record.text)).plan;
+    await writeRecord(dirState, text);
     if (!isRaised) return true;
-    await logRevision(dir, revisionOf(text), before ? describeEdits(before, parsed.plan) : [], now());
+    await logRevision(dirState, revisionOf(text), before ? describeEdits(before, parsed.plan) : [], now());
     return true;
   });
 }
@@ -39,15 +42,15 @@ export function replaceRecord({ dir, now }: Pick<Session, 'dir' | 'now'>, text: 
  * @returns False if nothing could be recorded.
  */
 export async function recordApplied(session: Session, fields?: readonly FieldPath[]): Promise<boolean> {
-  const { dir, edited } = session;
+  const { dirState, edited } = session;
   if (edited === undefined) return true;
   if (fields === undefined) return replaceRecord(session, edited.text);
-  const { text } = await readRecord(dir);
+  const { text } = await readRecord(dirState);
   return text !== undefined && replaceRecord(session, withFieldsFrom(edited.text, text, fields));
 }
 
 /** Records one effect of an apply as soon as it has happened, such as the removal of a user. */
 export async function amendRecord(session: Session, edit: (text: string) => string): Promise<void> {
-  const { text } = await readRecord(session.dir);
+  const { text } = await readRecord(session.dirState);
   if (session.edited !== undefined && text !== undefined) await replaceRecord(session, edit(text));
 }

@@ -2,6 +2,7 @@
 // revision.
 
 import * as z from 'zod';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 const maxRestores = 100;
@@ -18,9 +19,9 @@ export type PastRestore = z.infer<typeof restoreSchema>;
 const section = new StateSection('restoreHistory', z.array(restoreSchema));
 
 /** Returns the restores, the oldest first. */
-export const readRestoreHistory = async (dir: string): Promise<readonly PastRestore[]> =>
-  (await section.read(dir)) ?? [];
+export const readRestoreHistory = async (dirState: DirState): Promise<readonly PastRestore[]> =>
+  (await section.read(dirState)) ?? [];
 
 /** Call it after the old members have stopped, and before the restored ones start. */
-export const recordRestoredCluster = (dir: string, clusterId: string, now: Date): Promise<void> =>
-  section.update(dir, (history = []) => [...history, { at: now.getTime(), clusterId }].slice(-maxRestores));
+export const recordRestoredCluster = (dirState: DirState, clusterId: string, now: Date): Promise<void> =>
+  section.update(dirState, (history = []) => [...history, { at: now.getTime(), clusterId }].slice(-maxRestores));

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 // What later commands need to know after the store's data was rolled back, by a restore or by a recovery from a member
@@ -21,14 +22,16 @@ export type RestoreRecord = z.infer<typeof shape>;
 
 const section = new StateSection('lastRestore', shape);
 
-export const readRestoreRecord = (dir: string): Promise<RestoreRecord | undefined> => section.read(dir);
+export const readRestoreRecord = (dirState: DirState): Promise<RestoreRecord | undefined> => section.read(dirState);
 
-export const writeRestoreRecord = (dir: string, record: RestoreRecord | undefined): Promise<void> =>
-  section.write(dir, record);
+export const writeRestoreRecord = (dirState: DirState, record: RestoreRecord | undefined): Promise<void> =>
+  section.write(dirState, record);
 
 /** Call it before a recovery continues from a member that may lack the last changes. */
-export const recordRollback = (dir: string): Promise<void> =>
-  section.update(dir, (record) => ({ revision: record?.revision ?? 0, revisionPending: true }));
+export const recordRollback = (dirState: DirState): Promise<void> =>
+  section.update(dirState, (record) => ({ revision: record?.revision ?? 0, revisionPending: true }));
 
-export const recordRevisionSettled = (dir: string): Promise<void> =>
-  section.update(dir, (record) => (record?.revisionPending === true ? { ...record, revisionPending: false } : record));
+export const recordRevisionSettled = (dirState: DirState): Promise<void> =>
+  section.update(dirState, (record) =>
+    record?.revisionPending === true ? { ...record, revisionPending: false } : record,
+  );

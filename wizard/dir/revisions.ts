@@ -9,6 +9,7 @@ import { WizardError } from '../util/errors/errors.ts';
 import { escapeInvisible, formatTimestamp } from '../util/format.ts';
 import type { PlanRecord } from './applied-plan.ts';
 import { copyRecordCommand } from './applied-plan.ts';
+import type { DirState } from './dir-state.ts';
 import { appliedPlanFile } from './layout.ts';
 import { StateSection } from './state.ts';
 
@@ -22,7 +23,7 @@ const maxEntries = 20;
 const maxChanges = 5;
 
 /** The caller must hold DIR's lock. */
-export function logRevision(dir: string, revision: number, all: readonly string[], now: Date): Promise<void> {
+export function logRevision(dirState: DirState, revision: number, all: readonly string[], now: Date): Promise<void> {
   const more = all.length > maxChanges ? [`and ${all.length - maxChanges} more`] : [];
   const entry = {
     revision,
@@ -30,12 +31,12 @@ export function logRevision(dir: string, revision: number, all: readonly string[
     at: now.toISOString(),
     changes: [...all.slice(0, maxChanges), ...more],
   };
-  return log.update(dir, (entries = []) => [...entries, entry].slice(-maxEntries));
+  return log.update(dirState, (entries = []) => [...entries, entry].slice(-maxEntries));
 }
 
 /** Returns the revision that DIR has reached. The log knows it even if the record is lost. */
-export const latestRevision = async (dir: string, { text }: PlanRecord): Promise<number> =>
-  text === undefined ? ((await log.read(dir))?.at(-1)?.revision ?? 0) : revisionOf(text);
+export const latestRevision = async (dirState: DirState, { text }: PlanRecord): Promise<number> =>
+  text === undefined ? ((await log.read(dirState))?.at(-1)?.revision ?? 0) : revisionOf(text);
 
 const describeEntry = ({ revision, by, at, changes }: Entry): string =>
   escapeInvisible(
@@ -44,13 +45,13 @@ const describeEntry = ({ revision, by, at, changes }: Entry): string =>
 
 /** Returns the error for a plan whose revision is lower than DIR's, or undefined if the plan is current. */
 export async function findOutdatedPlan(
-  dir: string,
+  dirState: DirState,
   record: PlanRecord,
   text: string,
 ): Promise<WizardError | undefined> {
-  const [revision, latest] = [revisionOf(text), await latestRevision(dir, record)];
+  const [revision, latest] = [revisionOf(text), await latestRevision(dirState, record)];
   if (revision >= latest) return undefined;
-  const later = ((await log.read(dir)) ?? []).filter((entry) => entry.revision > revision);
+  const later = ((await log.read(dirState)) ?? []).filter((entry) => entry.revision > revision);
   const what = `the plan is outdated: it has revision ${revision}, and the cluster has revision ${latest}`;
   const lines = later.map((entry) => `\n  ${describeEntry(entry)}`).join('');
   return new WizardError(
@@ -64,7 +65,7 @@ export async function findOutdatedPlan(
         record.text === undefined
           ? `use the current plan; or add the changes that you want to keep to this one, and set revision: ${latest}`
           : [
-              { text: 'to continue from the applied plan', shell: copyRecordCommand(dir) },
+              { text: 'to continue from the applied plan', shell: copyRecordCommand(dirState.dir) },
               { text: `to keep this plan, add what you need from ${appliedPlanFile}, and set revision: ${latest}` },
             ],
     },

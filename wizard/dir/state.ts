@@ -5,11 +5,12 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import * as z from 'zod';
-import { decodeText, ignoreMissing, maxTextSize, privateMode, readWholeFile, replaceFile } from '#pki';
+import { decodeText, ignoreMissing, privateMode } from '#pki';
 import { memoizeRecent } from '../util/cached.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { parseJson } from '../util/input.ts';
 import { manualPath } from '../version.ts';
+import type { DirState } from './dir-state.ts';
 import { stateFile } from './layout.ts';
 import { withStateLock } from './lock.ts';
 import { importStateFiles } from './migrations/state-files.ts';
@@ -27,17 +28,16 @@ function damaged(dir: string, what: string, hint: string): WizardError {
   return new WizardError('files-refused', `${path} ${what}`, { path, hint });
 }
 
-async function readSaved(dir: string): Promise<Sections> {
-  const path = join(dir, stateFile);
-  const read = (): Promise<Buffer | undefined> => ignoreMissing(readWholeFile(path, maxTextSize));
-  let bytes = await read();
+async function readSaved({ dir, stateFile: file }: DirState): Promise<Sections> {
+  let bytes = await ignoreMissing(file.read());
   if (bytes === undefined) {
     const imported = await importStateFiles(dir);
     // A concurrent migration may have written state.json, and deleted the files before they were read.
-    bytes = await read();
+    file.refresh();
+    bytes = await ignoreMissing(file.read());
     if (bytes === undefined) return imported;
   }
-  const document = parseDocument(bytes, path);
+  const document = parseDocument(bytes, file.path);
   if (document === undefined)
     throw damaged(
       dir,
@@ -55,11 +55,16 @@ async function readSaved(dir: string): Promise<Sections> {
  */
 const oneAtATime = pLimit(1);
 
-/** Changes the state atomically. It does not need the lock of DIR, which `quorate upkeep` does not hold. */
-export function updateState(dir: string, change: (sections: Sections) => Sections): Promise<void> {
+/**
+ * Changes the state atomically. Upkeep, the portal and commands that only report write it without DIR's lock, so the
+ * change is made to the file as it is under its own lock, and not as it was loaded.
+ */
+export function updateState(dirState: DirState, change: (sections: Sections) => Sections): Promise<void> {
+  const { dir, stateFile: file } = dirState;
   const update = async (): Promise<void> => {
-    const next = { version: formatVersion, ...change(await readSaved(dir)) };
-    await replaceFile(join(dir, stateFile), `${JSON.stringify(next, undefined, 2)}\n`, privateMode);
+    file.refresh();
+    const next = { version: formatVersion, ...change(await readSaved(dirState)) };
+    await file.commit(`${JSON.stringify(next, undefined, 2)}\n`, privateMode);
   };
   return oneAtATime(() => withStateLock(dir, update));
 }
@@ -74,8 +79,8 @@ export class StateSection<Value> {
     this.#schema = schema;
   }
 
-  async read(dir: string): Promise<Value | undefined> {
-    return this.#parse(dir, await readSaved(dir));
+  async read(dirState: DirState): Promise<Value | undefined> {
+    return this.#parse(dirState.dir, await readSaved(dirState));
   }
 
   /**
@@ -83,14 +88,18 @@ export class StateSection<Value> {
    * @param change - Returns the new value, or undefined to delete the section. It must be pure, because it may be
    *   called twice.
    */
-  async update(dir: string, change: (value: Value | undefined) => Value | undefined): Promise<void> {
-    const before = await this.read(dir);
+  async update(dirState: DirState, change: (value: Value | undefined) => Value | undefined): Promise<void> {
+    dirState.stateFile.refresh();
+    const before = await this.read(dirState);
     if (isDeepStrictEqual(before, change(before))) return;
-    await updateState(dir, (sections) => ({ ...sections, [this.#name]: change(this.#parse(dir, sections)) }));
+    await updateState(dirState, (sections) => ({
+      ...sections,
+      [this.#name]: change(this.#parse(dirState.dir, sections)),
+    }));
   }
 
-  write(dir: string, value: Value | undefined): Promise<void> {
-    return this.update(dir, () => value);
+  write(dirState: DirState, value: Value | undefined): Promise<void> {
+    return this.update(dirState, () => value);
   }
 
   #parse(dir: string, sections: Sections): Value | undefined {

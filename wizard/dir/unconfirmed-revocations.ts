@@ -2,6 +2,7 @@
 // `status` can test it again without the CA key.
 
 import * as z from 'zod';
+import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 const revocationSchema = z.object({
@@ -24,16 +25,19 @@ export type UnconfirmedRevocation = z.infer<typeof revocationSchema>;
 const section = new StateSection('unconfirmedRevocations', z.array(revocationSchema));
 
 /** Returns the revocations whose certificates have not expired, the latest first. */
-export async function readUnconfirmedRevocations(dir: string, now: Date): Promise<readonly UnconfirmedRevocation[]> {
-  return ((await section.read(dir)) ?? []).filter(({ notAfter }) => Date.parse(notAfter) > now.getTime());
+export async function readUnconfirmedRevocations(
+  dirState: DirState,
+  now: Date,
+): Promise<readonly UnconfirmedRevocation[]> {
+  return ((await section.read(dirState)) ?? []).filter(({ notAfter }) => Date.parse(notAfter) > now.getTime());
 }
 
 /** Call it with DIR's lock. */
 export async function updateUnconfirmedRevocations(
-  dir: string,
+  dirState: DirState,
   now: Date,
   change: (present: readonly UnconfirmedRevocation[]) => readonly UnconfirmedRevocation[],
 ): Promise<void> {
-  const changed = change(await readUnconfirmedRevocations(dir, now));
-  await section.write(dir, changed.length === 0 ? undefined : [...changed]);
+  const changed = change(await readUnconfirmedRevocations(dirState, now));
+  await section.write(dirState, changed.length === 0 ? undefined : [...changed]);
 }

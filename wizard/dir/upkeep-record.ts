@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { backupSettings, hasCluster, type Plan } from '../plan/plan.ts';
 import { runsUnattended } from '../plan/validity.ts';
 import { isInFuture } from '../util/clock-skew.ts';
+import { type DirState, onDisk } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
 // The section of state.json with the last result of each task of `quorate upkeep`.
@@ -42,28 +43,33 @@ export type UpkeepResults = Readonly<Partial<Record<UpkeepTaskName, UpkeepResult
 
 const section = new StateSection<UpkeepResults>('upkeep', z.partialRecord(z.enum(upkeepTaskNames), resultSchema));
 
-export const readUpkeepResults = async (dir: string): Promise<UpkeepResults> => (await section.read(dir)) ?? {};
+export const readUpkeepResults = async (dirState: DirState): Promise<UpkeepResults> =>
+  (await section.read(dirState)) ?? {};
 
-export const writeUpkeepResults = (dir: string, results: UpkeepResults): Promise<void> => section.write(dir, results);
+export const writeUpkeepResults = (dirState: DirState, results: UpkeepResults): Promise<void> =>
+  section.write(dirState, results);
 
 /** Gives `target` the later result of each task, so that a pull does not hide how upkeep last ran on this machine. */
 export async function mergeUpkeepResults(source: string, target: string): Promise<void> {
-  const results = await readUpkeepResults(target);
-  const own = await readUpkeepResults(source);
+  const results = await readUpkeepResults(onDisk(target));
+  const own = await readUpkeepResults(onDisk(source));
   const later = upkeepTaskNames.filter((name) => (own[name]?.ranAt ?? '') > (results[name]?.ranAt ?? ''));
   if (later.length > 0)
-    await writeUpkeepResults(target, { ...results, ...Object.fromEntries(later.map((name) => [name, own[name]])) });
+    await writeUpkeepResults(onDisk(target), {
+      ...results,
+      ...Object.fromEntries(later.map((name) => [name, own[name]])),
+    });
 }
 
 /** Deletes the results. Without a timer, the tasks would otherwise be reported as late. */
-export const clearUpkeepResults = (dir: string): Promise<void> => section.write(dir, undefined);
+export const clearUpkeepResults = (dirState: DirState): Promise<void> => section.write(dirState, undefined);
 
 /**
  * Decides `upkeep --if-due`, which a scheduler calls every hour. Returns false if every task has succeeded in a
  * scheduled run within the backup interval.
  */
-export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<boolean> {
-  const results = await readUpkeepResults(dir);
+export async function isUpkeepDue(plan: Plan, dirState: DirState, now: Date): Promise<boolean> {
+  const results = await readUpkeepResults(dirState);
   // Subtract half an hour, or each run would start an hour later than the previous one.
   const dueMs = (backupSettings(plan).everyHours - 0.5) * 3_600_000;
   const isDue = (result: UpkeepResult | undefined): boolean =>
@@ -78,16 +84,18 @@ export async function isUpkeepDue(plan: Plan, dir: string, now: Date): Promise<b
  * Describes the tasks that have failed more than once in a row, or have not run for two intervals. Returns none before
  * the first run.
  */
-export async function overdueTasks(plan: Plan, dir: string, now: Date): Promise<readonly string[]> {
+export async function overdueTasks(plan: Plan, dirState: DirState, now: Date): Promise<readonly string[]> {
   const everyMs = backupSettings(plan).everyHours * 3_600_000;
   const ago = (time: string): number => now.getTime() - Date.parse(time);
-  return Object.entries(await readUpkeepResults(dir)).flatMap(([name, { ranAt, errors, failingSince, manualOnly }]) => {
-    if (manualOnly === true && runsUnattended(plan)) return [];
-    if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
-    if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
-    // Half an interval is enough to show a second failure, and allows for the timer's varying delay.
-    const isLate =
-      failingSince !== undefined && (ago(failingSince) > everyMs / 2 || isInFuture(Date.parse(failingSince), now));
-    return isLate ? [`${name}: failing since ${failingSince}: ${errors.join('; ')}`] : [];
-  });
+  return Object.entries(await readUpkeepResults(dirState)).flatMap(
+    ([name, { ranAt, errors, failingSince, manualOnly }]) => {
+      if (manualOnly === true && runsUnattended(plan)) return [];
+      if (isInFuture(Date.parse(ranAt), now)) return [`${name}: last run ${ranAt}, which is in the future`];
+      if (ago(ranAt) > 2 * everyMs) return [`${name}: last run ${ranAt}`];
+      // Half an interval is enough to show a second failure, and allows for the timer's varying delay.
+      const isLate =
+        failingSince !== undefined && (ago(failingSince) > everyMs / 2 || isInFuture(Date.parse(failingSince), now));
+      return isLate ? [`${name}: failing since ${failingSince}: ${errors.join('; ')}`] : [];
+    },
+  );
 }

@@ -53,13 +53,13 @@ import { unneededCertificateFindings } from './unneeded.ts';
  * The slower checks of DIR's certificates, this machine, and the cluster if it runs. `findProblems` adds the others.
  */
 export async function examineManagedCluster(workspace: Workspace): Promise<readonly DoctorFinding[]> {
-  const { plan, dir, runtime } = workspace;
-  if (await needsCaImport(plan, dir)) return examineWithoutCa(workspace);
+  const { plan, dir, dirState, runtime } = workspace;
+  if (await needsCaImport(plan, dirState)) return examineWithoutCa(workspace);
   if (!(await pathExists(join(dir, pkiFolder))))
     return [doctorSkippedFinding(dir, 'certificates, this machine and the members', 'it has no CA yet')];
   const found = await asFarAsReadable(() => inspectOwn(workspace));
   const host = await Promise.all([
-    (await runtime.driver.manager(dir)) === 'adopted-local' ? [] : portFindings(workspace),
+    (await runtime.driver.manager(dirState)) === 'adopted-local' ? [] : portFindings(workspace),
     writablePathFindings(dir),
     checkDiskSpace(dir),
     systemdUnitFindings(workspace),
@@ -97,11 +97,11 @@ async function examineWithoutCa(workspace: Workspace): Promise<readonly DoctorFi
 
 /** Checks certificates in DIR, those that members present, and the cluster if it runs. */
 function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, dirState, now } = workspace;
   const notes: DoctorFinding[] = [];
   const note = ({ why }: SkippedCheck): void => void notes.push(doctorInfoFinding('ledger-unread', dir, why));
   return withOptionalLedger(dir, note, async (register) => {
-    const files = verifyDir(plan, register, { dir, now: now() });
+    const files = verifyDir(plan, register, { dir, dirState, now: now() });
     const obstacle = await findLiveObstacle(workspace);
     const down = obstacle !== undefined;
     if (down) notes.push(doctorSkippedFinding('the members', 'TLS, status and data', obstacle));
@@ -126,17 +126,17 @@ function inspectOwn(workspace: Workspace): Promise<DoctorFinding[]> {
   });
 }
 
-async function findLiveObstacle({ plan, dir, runtime }: Workspace): Promise<string | undefined> {
-  if ((await isStopped(plan, dir)) && (await runtime.driver.manager(dir)) !== 'adopted-local')
+async function findLiveObstacle({ plan, dir, dirState, runtime }: Workspace): Promise<string | undefined> {
+  if ((await isStopped(plan, dirState)) && (await runtime.driver.manager(dirState)) !== 'adopted-local')
     return 'they are stopped';
   return (await pathExists(join(dir, kitFiles(rootUserAndRole).certificate))) ? undefined : 'root has no certificate';
 }
 
 /** Checks the certificates that members serve. Adopted members have certificates that are not in the plan. */
 async function servedOf(workspace: Workspace, register: LedgerLookup | undefined): Promise<DoctorFinding[]> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const { driver } = workspace.runtime;
-  const foreign = await driver.foreignMembers(dir);
+  const foreign = await driver.foreignMembers(dirState);
   const endpointsOf = (isForeign: boolean) =>
     memberTlsEndpoints({ ...plan, members: plan.members.filter(({ name }) => foreign.includes(name) === isForeign) });
   const [own, others] = await Promise.all([
@@ -153,7 +153,7 @@ async function servedOf(workspace: Workspace, register: LedgerLookup | undefined
       .map((each) => (isPeerPort(each.where) ? withoutPeerChain(each) : each)),
   ];
   return [
-    ...servedFindings(results, plan.members, (await driver.manager(dir)) !== 'user'),
+    ...servedFindings(results, plan.members, (await driver.manager(dirState)) !== 'user'),
     ...(await foreignTrustFindings(workspace, foreign)),
   ];
 }
@@ -185,10 +185,10 @@ function withoutPeerChain(result: VerificationResult): VerificationResult {
   };
 }
 
-async function adoptedFindings({ dir, runtime }: Workspace): Promise<DoctorFinding[]> {
-  const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dir) : [];
+async function adoptedFindings({ dir, dirState, runtime }: Workspace): Promise<DoctorFinding[]> {
+  const waiting = runtime.layout.hasMemberFiles ? await runtime.driver.foreignMembers(dirState) : [];
   const hint =
-    (await runtime.driver.manager(dir)) === 'adopted-local' ? runtime.texts.adoption(dir).join('; ') : undefined;
+    (await runtime.driver.manager(dirState)) === 'adopted-local' ? runtime.texts.adoption(dir).join('; ') : undefined;
   return waiting.map((name) =>
     doctorInfoFinding('member-adopted', name, 'still runs as it was set up by other means', hint),
   );
@@ -209,8 +209,8 @@ const markFixable = (found: DoctorFinding): DoctorFinding =>
   found.code === 'key-exposed' || found.command?.[0] === 'apply' ? { ...found, fixedByApply: true } : found;
 
 async function examineOwn(workspace: Workspace, ofAccess: OfAccess): Promise<DoctorFinding[]> {
-  const { plan, dir } = workspace;
-  return withRootClient(plan, dir, async (client) =>
+  const { plan, dir, dirState } = workspace;
+  return withRootClient(plan, dirState, async (client) =>
     examineLive(client, await rootTls(dir), plan, workspace, ofAccess),
   );
 }

@@ -26,8 +26,8 @@ function expiryFinding(entry: InventoryEntry, where: string): DoctorFinding {
 }
 
 /** Offers long-lived certificates for a cluster on hosts, until its plan makes the choice. */
-export async function validityFindings({ plan, dir, runtime }: Workspace): Promise<DoctorFinding[]> {
-  const isOnHosts = isFilesOnly(plan) || (await runtime.driver.manager(dir)) === 'ssh';
+export async function validityFindings({ plan, dirState, runtime }: Workspace): Promise<DoctorFinding[]> {
+  const isOnHosts = isFilesOnly(plan) || (await runtime.driver.manager(dirState)) === 'ssh';
   if (plan.pki.longLived !== undefined || !isOnHosts || !runtime.layout.hasMemberFiles) return [];
   const what = `they last ${plan.pki.certDays} days, and could last as long as the CA`;
   const hint = `in the plan, set longLived: true under pki and for each application's user, and run ${command('apply')}; false ends this note`;

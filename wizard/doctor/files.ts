@@ -131,8 +131,8 @@ export const futureBackupFindings = async ({ plan, dir, now }: Workspace): Promi
 const trialMs = 7 * dayMs;
 
 /** Checks that `quorate upkeep` has ever run. */
-export async function upkeepFindings({ plan, dir, now }: Workspace): Promise<DoctorFinding[]> {
-  if (runsUnattended(plan) || Object.keys(await readUpkeepResults(dir)).length > 0) return [];
+export async function upkeepFindings({ plan, dir, dirState, now }: Workspace): Promise<DoctorFinding[]> {
+  if (runsUnattended(plan) || Object.keys(await readUpkeepResults(dirState)).length > 0) return [];
   const made = await readCertificate(join(dir, pkiFolder, authorityFiles.certificate)).catch(() => undefined);
   if (made === undefined || now().getTime() - made.notBefore.getTime() < trialMs) return [];
   return [doctorInfoFinding('upkeep-absent', 'upkeep', 'quorate upkeep has never run', command('upkeep --install'))];

@@ -17,9 +17,9 @@ import { type DoctorFinding, doctorInfoFinding } from './finding.ts';
 const datedKeyTypes: Readonly<Record<string, string>> = { 'ecdsa-p256': 'a P-256', ed25519: 'an Ed25519' };
 
 /** A rotation keeps the keys of `cert issue`. */
-async function issuedKeyFindings({ plan, dir }: Workspace): Promise<DoctorFinding[]> {
+async function issuedKeyFindings({ plan, dir, dirState }: Workspace): Promise<DoctorFinding[]> {
   const found: DoctorFinding[] = [];
-  for (const { name, artifact } of await listCertificates(plan, dir)) {
+  for (const { name, artifact } of await listCertificates(plan, dirState)) {
     if (!name.startsWith(issuedFolder('')) || artifact.kind !== 'key-pair' || artifact.keyType in datedKeyTypes)
       continue;
     const path = join(dir, artifact.path);

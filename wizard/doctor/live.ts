@@ -37,7 +37,7 @@ const timeoutMs = surveyTimeoutMs + 2_000;
 /** Users and roles are read one by one, and on etcd each read goes through Raft. */
 const accessTimeoutMs = 60_000;
 
-export type DoctorContext = Pick<Session, 'dir' | 'now' | 'signal'>;
+export type DoctorContext = Pick<Session, 'dir' | 'dirState' | 'now' | 'signal'>;
 
 export type OfAccess = (client: EtcdClient, signal: AbortSignal, isAuthEnabled: boolean) => Promise<DoctorFinding[]>;
 

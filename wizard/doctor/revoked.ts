@@ -33,10 +33,10 @@ async function findRevocation(dir: string, path: string): Promise<RevocationEntr
  */
 export async function withIntendedRevocations(
   found: readonly DoctorFinding[],
-  { plan, dir }: Workspace,
+  { plan, dir, dirState }: Workspace,
 ): Promise<DoctorFinding[]> {
   let rated = [...found];
-  for (const target of [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))]) {
+  for (const target of [...(await plannedVerifyTargets(plan, dirState)), ...(await issuedVerifyTargets(dir))]) {
     const { certificate: path, title, commonName } = target;
     const own = found.filter(({ where }) => where === path);
     const first = own.find(({ code }) => code === 'revoked') ?? own[0];

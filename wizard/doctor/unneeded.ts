@@ -29,9 +29,9 @@ function describe(entry: LedgerEntry, plan: Plan, users: ReadonlySet<string>): s
   return isOfMember ? `a ${profile} certificate of ${subject}` : undefined;
 }
 
-async function readCurrent({ plan, dir }: Workspace): Promise<readonly Certificate[]> {
+async function readCurrent({ plan, dir, dirState }: Workspace): Promise<readonly Certificate[]> {
   const artifacts = [
-    ...(await listCertificates(plan, dir)).map(({ artifact }) => artifact),
+    ...(await listCertificates(plan, dirState)).map(({ artifact }) => artifact),
     ...portalArtifacts(plan).filter(({ kind }) => kind === 'client-authority'),
   ];
   return mapConcurrent(artifacts, ({ path }) => readCertificate(join(dir, path)));
@@ -62,9 +62,9 @@ function findUnneeded(
 
 /** None while members may still use other files than those in DIR, since a revocation would then stop them. */
 export async function unneededCertificateFindings(workspace: Workspace): Promise<DoctorFinding[]> {
-  const { plan, dir, now, runtime } = workspace;
+  const { plan, dir, dirState, now, runtime } = workspace;
   const { driver } = runtime;
-  const others = [...(await driver.foreignMembers(dir)), ...(await pendingUploads(workspace))];
+  const others = [...(await driver.foreignMembers(dirState)), ...(await pendingUploads(workspace))];
   const skip = (why: string): DoctorFinding[] => [
     doctorSkippedFinding('the ledger', 'certificates of unused keys', why),
   ];

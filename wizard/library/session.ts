@@ -4,6 +4,7 @@ import assert from 'node:assert';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
 import type { PassphraseSource } from '../dir/authority.ts';
+import { onDisk } from '../dir/dir-state.ts';
 import { planFile } from '../dir/layout.ts';
 import { withPendingEdits } from '../dir/plan-store.ts';
 import type { Reporter, Session } from '../dir/session.ts';
@@ -54,6 +55,7 @@ export function runAs<Result>(
   const request: StepRequest = {
     session: {
       dir,
+      dirState: onDisk(dir),
       signal,
       now: () => new Date(),
       passphrases: passphrasesOf(caPassphrase),
@@ -93,6 +95,6 @@ export async function readWorkspace(session: Session, withEdits = false): Promis
   if (!(await pathExists(path)))
     throw new WizardError('plan-missing', `there is no plan at ${path}`, { hint: 'pass one to openCluster' });
   const workspace = await reopenWorkspace(withEdits ? await withPendingEdits(session) : session);
-  allowTunnels(workspace.plan, session.dir);
+  allowTunnels(workspace.plan, session.dirState);
   return workspace;
 }

@@ -18,10 +18,36 @@ export interface Workspace extends Session {
  * that respond. Use it instead of `{ ...workspace, plan }`, which would keep the runtime of the other plan.
  */
 export function openWorkspace(
-  { dir, signal, now, passphrases, confirm, confirmRisk, upload, downloads, report, edited, isUrgent }: Session,
+  {
+    dir,
+    dirState,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    confirmRisk,
+    upload,
+    downloads,
+    report,
+    edited,
+    isUrgent,
+  }: Session,
   plan: Plan,
 ): Workspace {
-  const session = { dir, signal, now, passphrases, confirm, confirmRisk, upload, downloads, report, edited, isUrgent };
+  const session = {
+    dir,
+    dirState,
+    signal,
+    now,
+    passphrases,
+    confirm,
+    confirmRisk,
+    upload,
+    downloads,
+    report,
+    edited,
+    isUrgent,
+  };
   return { ...session, plan, engine: engineFor(plan), runtime: runtimeFor(plan) };
 }
 

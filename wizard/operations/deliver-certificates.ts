@@ -1,4 +1,5 @@
 import type { RevocationResult } from '../certificates/revoking.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { hostCrlPath } from '../members/runtime/host-layout.ts';
 import { type PendingChange, pendingUploads } from '../members/runtime/runtime.ts';
 import { hostLayoutFor, runtimeFor } from '../members/runtime/runtimes.ts';
@@ -77,12 +78,14 @@ interface UploadOptions {
  * @returns The function that uploads certificates after the command.
  */
 export async function prepareUpload(
-  dir: string,
+  dirState: DirState,
   plan: Plan | undefined,
   { isNeeded, mayDecline }: UploadOptions,
 ): Promise<(workspace: Workspace) => Promise<void>> {
+  const { dir } = dirState;
   // A command may repair what can't be read now.
-  const earlier = plan === undefined ? [] : await pendingUploads({ dir, runtime: runtimeFor(plan) }).catch(() => []);
+  const earlier =
+    plan === undefined ? [] : await pendingUploads({ dir, dirState, runtime: runtimeFor(plan) }).catch(() => []);
   const isNew = ({ scope, digest }: PendingChange): boolean =>
     scope === 'certificates' && !earlier.some((each) => each.digest === digest);
   return async (workspace) => {
@@ -127,16 +130,16 @@ export async function printPendingHostChanges(workspace: Workspace): Promise<voi
 
 /** Tells the user which revocation lists to copy to other hosts. The number of entries is reported as a detail. */
 export async function reportCrlDistribution(
-  { plan, dir, report }: Pick<Workspace, 'plan' | 'dir' | 'report'>,
+  { plan, dirState, report }: Pick<Workspace, 'plan' | 'dirState' | 'report'>,
   { listed, delivered }: Pick<RevocationResult, 'listed' | 'delivered'>,
 ): Promise<void> {
   if (listed !== undefined) report.detail(`the revocation list has ${pluralize(listed, 'entry', 'entries')}`);
   if (delivered.length === 0) return;
   const { driver, layout } = runtimeFor(plan);
   // With `filesOnly`, verifying the revocation already names the members that lack the list.
-  if (driver.kind !== 'ssh' || (await driver.manager(dir)) === 'ssh') return;
+  if (driver.kind !== 'ssh' || (await driver.manager(dirState)) === 'ssh') return;
   // Skip adopted members, which do not read the list from Quorate's path.
-  const adopted = await driver.foreignMembers(dir);
+  const adopted = await driver.foreignMembers(dirState);
   const own = delivered.filter(({ member }) => !adopted.includes(member));
   if (own.length === 0) return;
   const onHost = hostCrlPath(hostLayoutFor(plan));

@@ -7,6 +7,7 @@ import { isFromAccessRequest } from '../access/records/people.ts';
 import { predatesRemoval } from '../access/records/revocations.ts';
 import { hasPortal, synchronizePortal } from '../access/records/synchronize.ts';
 import { withDirLedger } from '../dir/authority.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { portalFiles, portalFolder } from '../dir/layout.ts';
 import { listCaFolders } from '../dir/rotation-stage.ts';
 import { validUserCertificates } from '../operations/credentials/certificates.ts';
@@ -35,13 +36,19 @@ export interface PortalLockouts {
  * The invited and signed-in users with a device that is not ready for the new CA.
  * @param newCaFolder - relative to DIR
  */
-export async function portalLockouts(plan: Plan, dir: string, now: Date, newCaFolder: string): Promise<PortalLockouts> {
+export async function portalLockouts(
+  plan: Plan,
+  dirState: DirState,
+  now: Date,
+  newCaFolder: string,
+): Promise<PortalLockouts> {
+  const { dir } = dirState;
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir))) return { users: [], complete: true };
   const authority = await authorityState(join(dir, newCaFolder));
   if (authority.state !== 'whole') return { users: [], complete: false };
   const { fingerprint } = authority.certificate;
-  const view = await synchronizePortal(plan, dir, now);
+  const view = await synchronizePortal(plan, dirState, now);
   const contact = await readPortalEndpoint(join(dir, portalFolder(portal.member)), portal);
   const movesKeys = await portalMovesKeys(plan, dir);
   const isReady = ({ chainedTo, trusts }: IssuedCertificate): boolean =>

@@ -3,6 +3,7 @@
 import { listFolder } from '#pki';
 import { findExistingPortalFolder } from '../access/records/existing-portal.ts';
 import { isNameIssuable } from '../certificates/plan-edits.ts';
+import type { DirState } from '../dir/dir-state.ts';
 import { portalFiles } from '../dir/layout.ts';
 import type { PlanEdit } from '../dir/plan-draft.ts';
 import { noEdit } from '../dir/plan-draft.ts';
@@ -48,17 +49,17 @@ const portalFor = (
 });
 
 /** Whether the first member is adopted and not taken over yet. Installing the portal on its host would take it over. */
-export async function awaitsTakeover(plan: Plan, dir: string): Promise<boolean> {
+export async function awaitsTakeover(plan: Plan, dirState: DirState): Promise<boolean> {
   if (!canRunPortal(plan.cluster)) return false;
-  return (await runtimeFor(plan).driver.foreignMembers(dir)).includes(plan.members[0]?.name ?? '');
+  return (await runtimeFor(plan).driver.foreignMembers(dirState)).includes(plan.members[0]?.name ?? '');
 }
 
 /** The address at which the members' network reaches this machine. */
 export const ownPortalHost = ({ members }: Plan): string => detectHostAddress(members[0]?.host) ?? 'localhost';
 
 /** Adds a portal to a plan without one, or changes its host. */
-export async function portalEdit({ plan, dir }: Workspace, placement: PortalPlacement): Promise<PlanEdit> {
-  const runsHere = plan.portal === undefined && (await awaitsTakeover(plan, dir));
+export async function portalEdit({ plan, dir, dirState }: Workspace, placement: PortalPlacement): Promise<PlanEdit> {
+  const runsHere = plan.portal === undefined && (await awaitsTakeover(plan, dirState));
   const host = placement.host ?? (runsHere ? ownPortalHost(plan) : undefined);
   if (plan.portal !== undefined && (host === undefined || host === plan.portal.host)) return noEdit;
   const portal = portalFor(plan, { ...placement, host }, await isNameIssuable(dir, 'localhost'));

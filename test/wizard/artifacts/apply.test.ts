@@ -14,6 +14,7 @@ import test, { type ExecutionContext } from 'ava';
 import { compare } from 'bcrypt';
 import { PkiError } from '#pki';
 import { type ApplyStep, applyArtifacts, computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { validatePassword } from '../../../wizard/dir/passwords.ts';
 import { silentReporter, withSay } from '../../../wizard/dir/session.ts';
 import { parsePlan } from '../../../wizard/plan/parse.ts';
@@ -42,7 +43,7 @@ function session(t: ExecutionContext, days = 0): Session {
     dir,
     said,
     run: (plan, passwords = new Map()) => applyArtifacts(testWorkspace(dir, plan, { now, report }), { passwords }),
-    outstanding: async (plan) => lines(await computePendingSteps(plan, dir, now())),
+    outstanding: async (plan) => lines(await computePendingSteps(plan, onDisk(dir), now())),
   };
 }
 
@@ -132,7 +133,7 @@ test('a manually edited unit is shown as a diff, and regenerated', async (t) => 
   const unit = join(dir, 'members/m1/etc/systemd/system/etcd.service');
   const generated = readFileSync(unit, 'utf8');
   writeFileSync(unit, generated.replace('[Service]\n', '[Service]\nUser=nobody\n'));
-  const [step, ...more] = await computePendingSteps(sample, dir, new Date(start));
+  const [step, ...more] = await computePendingSteps(sample, onDisk(dir), new Date(start));
   t.deepEqual(more, []);
   t.is(step?.action, 'replace');
   t.deepEqual(
@@ -195,7 +196,7 @@ test('certificates are renewed in their last 30 days, under the same keys', asyn
   await run(plan);
   const keys = keysBelow(dir);
   const due = async (days: number): Promise<number> =>
-    (await computePendingSteps(plan, dir, new Date(start + days * dayMs))).length;
+    (await computePendingSteps(plan, onDisk(dir), new Date(start + days * dayMs))).length;
   t.is(await due(334), 0);
   t.is(await due(336), 10);
   await applyArtifacts(testWorkspace(dir, plan, { now: () => new Date(start + 340 * dayMs) }));
@@ -356,7 +357,7 @@ test('a cancelled run reports its progress and how to resume, and the next run f
 test("the error for a DIR that can't be created has the path and the reason", async (t) => {
   const folder = temporaryFolder(t);
   writeFileSync(join(folder, 'file'), '');
-  const error = await t.throwsAsync(computePendingSteps(plan, join(folder, 'file/quorate'), new Date()), {
+  const error = await t.throwsAsync(computePendingSteps(plan, onDisk(join(folder, 'file/quorate')), new Date()), {
     instanceOf: PkiError,
   });
   t.regex(error?.message ?? '', /file\/quorate.*not a folder/);

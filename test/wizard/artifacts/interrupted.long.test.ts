@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test from 'ava';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { filesBelow, keysBelow, serialsIn, temporaryFolder } from '../../support/folders.ts';
 import { appliedCluster } from '../../support/local-cluster.ts';
 import { samplePlan } from '../../support/plans.ts';
@@ -48,7 +49,7 @@ requires('openssl').test('apply resumes after each of many kills, completes DIR,
   t.is(run.code, 0, run.said);
   t.true(kills >= 5, `${kills} kills`);
   t.regex(said, /an earlier run \(process \d+\) was interrupted; continuing with \d+ changes?/);
-  t.deepEqual(await computePendingSteps(samplePlan('included', 'local', 3), dir, new Date()), []);
+  t.deepEqual(await computePendingSteps(samplePlan('included', 'local', 3), onDisk(dir), new Date()), []);
   const files = filesBelow(dir);
   t.deepEqual(
     files.filter((path) => /\.tmp$|\.lock/.test(path)),

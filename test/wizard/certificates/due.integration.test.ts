@@ -3,6 +3,7 @@ import test from 'ava';
 import { inspectKeyPair, readCertificate } from '#pki';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
 import { collectInventory } from '../../../wizard/certificates/inventory/inventory.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { isRenewalDue } from '../../../wizard/operations/health/report.ts';
 import { certificateMetrics } from '../../../wizard/operations/upkeep/metrics.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
@@ -25,7 +26,7 @@ for (const [days, left] of [
     const report = { name: 'app', path: '', daysLeft: 0, notBefore: `${notBefore}`, notAfter: `${notAfter}` };
 
     const dueAt = async (now: Date) => {
-      const steps = await computePendingSteps(plan, dir, now);
+      const steps = await computePendingSteps(plan, onDisk(dir), now);
       const held = await collectInventory(testWorkspace(dir, plan, { now: () => now }));
       const [, since = ''] =
         /renewal_timestamp_seconds\{[^}]*name="app"[^}]*\} (\S+)/.exec(await certificateMetrics(held, dir, now)) ?? [];

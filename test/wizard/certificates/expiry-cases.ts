@@ -12,6 +12,7 @@ import { renewManagedCertificates } from '../../../wizard/certificates/renew.ts'
 import { updateCrl } from '../../../wizard/certificates/revoking.ts';
 import { parseIssueArguments } from '../../../wizard/certificates/single-request.ts';
 import { withDirAuthority } from '../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import type { StatusReport } from '../../../wizard/operations/health/report.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
 import { retry } from '../../../wizard/util/poll.ts';
@@ -61,12 +62,14 @@ export async function applyLongAgo(dir: string): Promise<void> {
 }
 
 async function ageFile(dir: string, name: string): Promise<void> {
-  const held = (await readManagedCertificates(planOf(dir), dir, new Date())).filter((each) => each.name === name);
+  const held = (await readManagedCertificates(planOf(dir), onDisk(dir), new Date())).filter(
+    (each) => each.name === name,
+  );
   await renewManagedCertificates({ ...inThePast(dir), held, days: undefined, newKey: false, progress: () => {} });
 }
 
 const issueLongAgo = (dir: string, name: string, folder: string) =>
-  withDirAuthority({ dir }, 'pki', (authority) => {
+  withDirAuthority({ dir, dirState: onDisk(dir) }, 'pki', (authority) => {
     const request = parseIssueArguments({ profile: 'server', name }, planOf(dir));
     return issueAdHocCertificate({ authority, request, folder: join(dir, folder), now: daysAgo(360) });
   });
@@ -76,7 +79,12 @@ export const fileCase = (name: string): ExpiryCase => ({ name, age: ({ dir }) =>
 export const crlCase: ExpiryCase = {
   name: 'revocation list',
   advisory: true,
-  age: ({ dir }) => updateCrl({ plan: planOf(dir), dir, now: daysAgo(18), days: 20 }, async () => undefined, true),
+  age: ({ dir }) =>
+    updateCrl(
+      { plan: planOf(dir), dir, dirState: onDisk(dir), now: daysAgo(18), days: 20 },
+      async () => undefined,
+      true,
+    ),
 };
 
 /** For a DIR from `applyLongAgo` with the user app, whose certificates were renewed since. */

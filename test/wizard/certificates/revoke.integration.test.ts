@@ -14,6 +14,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { Ledger } from '#pki';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
 import { temporaryFolder } from '../../support/folders.ts';
 import { type Ended, quorate, runHere, start } from '../../support/quorate.ts';
@@ -193,13 +194,13 @@ openssl.test(
 
     const { plan: parsed } = parsePlanText(plan, 'quorate.yaml');
     chmodSync(at('users/app/app.key'), 0o644);
-    const loose = await computePendingSteps(parsed, dir, new Date());
+    const loose = await computePendingSteps(parsed, onDisk(dir), new Date());
     t.deepEqual(
       loose.map(({ action, artifact }) => [action, artifact.path]),
       [['restrict', 'users/app/app.crt']],
     );
     chmodSync(at('users/app/app.key'), 0o600);
-    const late = await computePendingSteps(parsed, dir, new Date(Date.now() + 350 * 86_400_000));
+    const late = await computePendingSteps(parsed, onDisk(dir), new Date(Date.now() + 350 * 86_400_000));
     t.deepEqual(
       late
         .filter(({ action }) => action === 'renew')

@@ -4,6 +4,7 @@ import test from 'ava';
 import { parseCertificate } from '#pki';
 import { findUnenforcedDates } from '../../../wizard/artifacts/end-dates.ts';
 import { withDirAuthority } from '../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { pkiFolder } from '../../../wizard/dir/layout.ts';
 import { type Enforcer, enforcerOf } from '../../../wizard/plan/enforcer.ts';
 import type { Plan, User } from '../../../wizard/plan/plan.ts';
@@ -45,7 +46,9 @@ async function issue(dir: string, plan: Plan, notAfter?: Date): Promise<Date | u
     days: 100,
     ...(notAfter && { notAfter }),
   } as const;
-  const { certificatePem } = await withDirAuthority({ dir, plan }, pkiFolder, (authority) => authority.issue(request));
+  const { certificatePem } = await withDirAuthority({ dir, dirState: onDisk(dir), plan }, pkiFolder, (authority) =>
+    authority.issue(request),
+  );
   const expiry = parseCertificate(certificatePem, 'the certificate').notAfter;
   return expiry > endOf(day(90)) ? undefined : expiry;
 }
@@ -95,6 +98,6 @@ for (const [title, [plan, issuedUntil, expected]] of Object.entries(obstacles))
   test(`whether an end date can be enforced beside ${title}`, async (t) => {
     const dir = copyDir(t);
     if (issuedUntil !== undefined) for (const date of [day(1), issuedUntil]) await issue(dir, base, endOf(date));
-    const found = await findUnenforcedDates({ plan, dir, now: () => new Date() });
+    const found = await findUnenforcedDates({ plan, dir, dirState: onDisk(dir), now: () => new Date() });
     t.regex(found.map(({ what }) => what).join(), expected);
   });

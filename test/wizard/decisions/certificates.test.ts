@@ -7,6 +7,7 @@ import test from 'ava';
 import { dayMs } from '#pki';
 import { computePendingSteps } from '../../../wizard/artifacts/apply.ts';
 import { desiredArtifacts } from '../../../wizard/artifacts/desired.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import type { Plan } from '../../../wizard/plan/plan.ts';
 import { temporaryFolder } from '../../support/folders.ts';
 import { freePort } from '../../support/ports.ts';
@@ -67,7 +68,7 @@ for (const [column, pki] of pkiCases.entries())
     t.deepEqual(paths.sort(), Object.keys(plannedValidity).sort(), 'every certificate has a row');
     for (const [path, row] of Object.entries(plannedValidity))
       t.is<unknown, unknown>(readValidity(dir, path), row[column], path);
-    t.deepEqual(await computePendingSteps(plan, dir, new Date()), []);
+    t.deepEqual(await computePendingSteps(plan, onDisk(dir), new Date()), []);
     for (const [profile, row] of Object.entries(issuedValidity)) {
       await run(t, dir, `cert issue ${profile} ${profile}`);
       t.is<unknown, unknown>(readValidity(dir, `issued/${profile}/${profile}.crt`), row[column], profile);
@@ -79,7 +80,7 @@ const copyDir = prepareDir(createPlan(sections));
 
 /** What `apply` would do to the server, peer, user and portal CA certificates. */
 async function pendingActions(dir: string, plan: Plan, day: number): Promise<string> {
-  const steps = await computePendingSteps(plan, dir, new Date(Date.now() + day * dayMs));
+  const steps = await computePendingSteps(plan, onDisk(dir), new Date(Date.now() + day * dayMs));
   const actionFor = (path: string): string => steps.find(({ artifact }) => artifact.path === path)?.action ?? 'keep';
   return [server, peer, app, portalCa].map(actionFor).join(' ');
 }

@@ -4,6 +4,7 @@ import test, { type ExecutionContext } from 'ava';
 import type { NewAccessEvent } from '../../../wizard/access/history/events.ts';
 import { openHistoryFile } from '../../../wizard/access/history/file.ts';
 import { permissionEvent } from '../../../wizard/access/history/permissions.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { readAppliedPlan } from '../../../wizard/dir/plan-store.ts';
 import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
 import { mergeWithdrawals } from '../../../wizard/operations/sharing/withdrawals.ts';
@@ -106,6 +107,6 @@ for (const [title, [kept, discarded, events, expected]] of Object.entries(rows))
     for (const event of [granted('team'), granted('ops'), ...events])
       await openHistoryFile(source).record([event], new Date());
     const changed = await mergeWithdrawals(testWorkspace(target, planOf(kept)), source, target);
-    t.deepEqual((await readAppliedPlan(target))?.access, planOf(expected ?? kept).access);
+    t.deepEqual((await readAppliedPlan(onDisk(target)))?.access, planOf(expected ?? kept).access);
     t.is(changed.length, expected === undefined ? 0 : 1);
   });

@@ -13,6 +13,7 @@ import {
   settleAuth,
 } from '../../../wizard/access/enable-auth.ts';
 import { fallbackLogin } from '../../../wizard/dir/admin-login.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { openWorkspace } from '../../../wizard/members/workspace.ts';
 import { checkApiServerUser } from '../../../wizard/operations/apply/auth-review.ts';
 import { temporaryFolder } from '../../support/folders.ts';
@@ -61,7 +62,7 @@ async function startMembers(t: ExecutionContext, behaviours: readonly Behaviour[
   };
   const plan = createPlan({ members: membersAt(await Promise.all(behaviours.map(start))) });
   await root.auth.userAdd('app', undefined);
-  await recordAdditions(dir, [
+  await recordAdditions(onDisk(dir), [
     { does: 'add-role', role: 'root' },
     { does: 'add-user', user: 'root' },
   ]);
@@ -70,7 +71,7 @@ async function startMembers(t: ExecutionContext, behaviours: readonly Behaviour[
     enabled: (await root.auth.status()).enabled,
     users: await root.auth.userList(),
     roles: await root.auth.roleList(),
-    isPending: await isEnablingAuth(dir),
+    isPending: await isEnablingAuth(onDisk(dir)),
   });
   return { root, workspace: testWorkspace(dir, plan), observe };
 }
@@ -121,7 +122,7 @@ for (const [member, expected] of [
 
 test.serial('the additions of a run that was interrupted before it enabled auth can still be undone', async (t) => {
   const { root, workspace, observe } = await startMembers(t, ['ignores']);
-  await fallbackLogin.write(workspace.dir, { user: 'quorate-enabling-auth', password: 'saved-before' });
+  await fallbackLogin.write(onDisk(workspace.dir), { user: 'quorate-enabling-auth', password: 'saved-before' });
   await settleAuth(root, workspace);
   await t.throwsAsync(enableAuth(root, workspace), { message: /auth stays disabled/ });
   t.deepEqual(await observe(), undone);

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
 import { applyArtifacts } from '../../../wizard/artifacts/apply.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { parsePlan, parsePlanText } from '../../../wizard/plan/parse.ts';
 import type { Plan } from '../../../wizard/plan/plan.ts';
 import { printPlan } from '../../../wizard/plan/print.ts';
@@ -105,6 +106,7 @@ export function createContext(dir: string, environment: Context['environment'] =
   const terminal = new Terminal({ stdout: output, stderr: output, stdin: process.stdin, colors: false, plain: false });
   return {
     dir,
+    dirState: onDisk(dir),
     hasDirOption: true,
     environment,
     terminal,

@@ -5,6 +5,7 @@ import { dayMs } from '#pki';
 import { pendingInvitations } from '../../../wizard/access/records/administration.ts';
 import { synchronizePortal } from '../../../wizard/access/records/synchronize.ts';
 import { recordAdoptedMembers } from '../../../wizard/dir/adoption.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { draftPlan } from '../../../wizard/dir/plan-draft.ts';
 import { fromPlanPermission, toStoredPermission } from '../../../wizard/members/client/permissions.ts';
 import { reopenWorkspace } from '../../../wizard/members/workspace.ts';
@@ -212,7 +213,7 @@ test.serial("an invitation is stored with its options, and replaces only the sam
   const { dir } = await startWithPlan(t, { access, portal });
   for (const line of ['permanent', 'temporary', 'permanent --approve --for 2h']) await run(t, dir, `invite ${line}`);
   const now = new Date();
-  const pending = pendingInvitations(await synchronizePortal(readPlan(dir), dir, now), now);
+  const pending = pendingInvitations(await synchronizePortal(readPlan(dir), onDisk(dir), now), now);
   const hoursUntil = (time: string): number => Math.round((Date.parse(time) - +now) / 3_600_000);
   t.deepEqual(pending.map(({ name, approve, ends }) => [name, approve, hoursUntil(ends)]).sort(), [
     ['permanent', true, 2],
@@ -233,6 +234,6 @@ for (const [adopted, member] of [
   test.serial(`a first portal runs ${member ? 'beside a member after' : 'with DIR before'} the takeover`, async (t) => {
     const dir = copyDir(t);
     await writeDir(dir, createPlan({ cluster: { name: 'demo', run: 'systemd' }, members: stopped }));
-    await recordAdoptedMembers(dir, adopted);
+    await recordAdoptedMembers(onDisk(dir), adopted);
     t.like((await addPortal(createContext(dir))).portal, { member, port: 8443 });
   });

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { keepRevokedAccess } from '../../../wizard/access/pending-grants.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { draftPlan } from '../../../wizard/dir/plan-draft.ts';
 import { withUsers } from '../../../wizard/plan/edit-text.ts';
 import { mergeEdits } from '../../../wizard/plan/merge.ts';
@@ -113,11 +114,15 @@ test('a command replaces the end date that an interrupted command has left in th
   const addKim = (until: string) => (text: string) =>
     withUsers(text, [{ name: 'kim', roles: ['root'], until: { root: until }, password: false }]);
   const applied = readFileSync(file, 'utf8');
-  writeFileSync(file, (await draftPlan({ dir }, addKim('2098-01-31'))).texts?.file ?? '');
-  const { texts } = await draftPlan({ dir }, addKim('2099-01-31'));
+  writeFileSync(file, (await draftPlan({ dir, dirState: onDisk(dir) }, addKim('2098-01-31'))).texts?.file ?? '');
+  const { texts } = await draftPlan({ dir, dirState: onDisk(dir) }, addKim('2099-01-31'));
   t.regex(texts?.file ?? '', /2099-01-31/);
   t.is(texts?.warning, undefined);
 
   writeFileSync(file, addKim('2098-01-31')(applied));
-  await t.throwsAsync(draftPlan({ dir }, addKim('2099-01-31')), { code: 'plan-differs' }, 'an edit by hand');
+  await t.throwsAsync(
+    draftPlan({ dir, dirState: onDisk(dir) }, addKim('2099-01-31')),
+    { code: 'plan-differs' },
+    'an edit by hand',
+  );
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
 import { ciphertextOf, parseDirCopyHeader } from '../../../wizard/dir/dir-copy.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { storeCopyAhead } from '../../../wizard/members/runtime/dir-copies.ts';
 import type { CopyStore } from '../../../wizard/members/runtime/runtime.ts';
 import { temporaryFolder } from '../../support/folders.ts';
@@ -44,7 +45,8 @@ admins: [${ann.entry}]
     fingerprint,
     copies,
     sequences: () => [...copies.values()].map((copy) => parseDirCopyHeader(copy)?.sequence),
-    store: (folder = dir) => storeCopyAhead({ dir: folder, signal: new AbortController().signal }, hosts),
+    store: (folder = dir) =>
+      storeCopyAhead({ dir: folder, dirState: onDisk(folder), signal: new AbortController().signal }, hosts),
     edit: async (from: string, to: string) => writeFile(planFile, (await readFile(planFile, 'utf8')).replace(from, to)),
   };
 }

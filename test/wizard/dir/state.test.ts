@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import test from 'ava';
 import * as z from 'zod';
 import { readDeclaredAccess } from '../../../wizard/access/ever-declared.ts';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { StateSection } from '../../../wizard/dir/state.ts';
 import { migrateDir } from '../../../wizard/operations/migrations/dir-state.ts';
 import { temporaryFolder } from '../../support/folders.ts';
@@ -14,9 +15,9 @@ test('the files of earlier releases are read as they are, and moved into state.j
   mkdirSync(join(dir, 'run'));
   writeFileSync(join(dir, 'run/users.json'), '["ann"]');
   writeFileSync(join(dir, 'run/m1.member'), '{"peer":"a"}');
-  t.deepEqual(await users.read(dir), ['ann']);
+  t.deepEqual(await users.read(onDisk(dir)), ['ann']);
   t.false(existsSync(join(dir, 'state.json')));
-  await migrateDir(dir);
+  await migrateDir(onDisk(dir));
   t.deepEqual(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), {
     version: 1,
     users: ['ann'],
@@ -29,10 +30,10 @@ test('a migration that was interrupted after it wrote state.json is completed, a
   const dir = temporaryFolder(t);
   mkdirSync(join(dir, 'run'));
   writeFileSync(join(dir, 'run/users.json'), '["ann"]');
-  await users.write(dir, undefined);
-  t.is(await users.read(dir), undefined);
-  await migrateDir(dir);
-  t.is(await users.read(dir), undefined);
+  await users.write(onDisk(dir), undefined);
+  t.is(await users.read(onDisk(dir)), undefined);
+  await migrateDir(onDisk(dir));
+  t.is(await users.read(onDisk(dir)), undefined);
   t.false(existsSync(join(dir, 'run/users.json')));
 });
 
@@ -45,16 +46,16 @@ test('the users of retired kits are added to the declared users of a DIR without
     ['ann', ['writer']],
     ['gone', []],
   ]);
-  t.deepEqual((await readDeclaredAccess(dir)).users, expected);
-  await migrateDir(dir);
-  t.deepEqual((await readDeclaredAccess(dir)).users, expected);
+  t.deepEqual((await readDeclaredAccess(onDisk(dir))).users, expected);
+  await migrateDir(onDisk(dir));
+  t.deepEqual((await readDeclaredAccess(onDisk(dir))).users, expected);
 });
 
 test('concurrent updates are all kept, and so are sections of a later release', async (t) => {
   const dir = temporaryFolder(t);
   writeFileSync(join(dir, 'state.json'), '{"version":1,"later":true}');
-  await Promise.all(['ann', 'bob', 'cy'].map((name) => users.update(dir, (names = []) => [...names, name])));
-  t.deepEqual((await users.read(dir))?.toSorted(), ['ann', 'bob', 'cy']);
+  await Promise.all(['ann', 'bob', 'cy'].map((name) => users.update(onDisk(dir), (names = []) => [...names, name])));
+  t.deepEqual((await users.read(onDisk(dir)))?.toSorted(), ['ann', 'bob', 'cy']);
   t.like(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), { later: true });
 });
 
@@ -67,6 +68,6 @@ for (const [content, message] of [
   test(`the state ${JSON.stringify(content)} is an error, and is not overwritten`, async (t) => {
     const dir = temporaryFolder(t);
     writeFileSync(join(dir, 'state.json'), content);
-    await t.throwsAsync(users.write(dir, []), { message });
+    await t.throwsAsync(users.write(onDisk(dir), []), { message });
     t.is(readFileSync(join(dir, 'state.json'), 'utf8'), content);
   });

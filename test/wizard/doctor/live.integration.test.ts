@@ -2,6 +2,7 @@ import { appendFileSync, chmodSync, mkdirSync, readFileSync, renameSync, writeFi
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { EtcdClient } from '#cluster';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import type { DoctorFinding } from '../../../wizard/doctor/finding.ts';
 import { examineUnmanagedCluster } from '../../../wizard/doctor/unmanaged.ts';
 import { testEngine } from '../../support/engines.ts';
@@ -20,6 +21,7 @@ const engine = testEngine();
 
 const surroundings = (dir: string) => ({
   dir,
+  dirState: onDisk(dir),
   now: () => new Date(),
   signal: new AbortController().signal,
 });

@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { memberTree } from '../../../wizard/dir/layout.ts';
 import { runAs } from '../../../wizard/library/session.ts';
 import { recordInstaller } from '../../../wizard/members/runtime/written-installers.ts';
@@ -85,7 +86,7 @@ test('the library warns of an installer that a call has outdated', async (t) => 
   const installer = join(dir, 'install-m1.sh');
   mkdirSync(etc, { recursive: true });
   for (const path of [join(etc, 'crl.der'), installer]) writeFileSync(path, 'old');
-  await recordInstaller(dir, 'm1', installer, {});
+  await recordInstaller(onDisk(dir), 'm1', installer, {});
   const warnings: string[] = [];
   await runAs('user remove', { dir, onWarning: (text) => warnings.push(text) }, {}, async () =>
     writeFileSync(join(etc, 'crl.der'), 'new'),

@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { onDisk } from '../../../wizard/dir/dir-state.ts';
 import { parsePlanText } from '../../../wizard/plan/parse.ts';
 import { portalLockouts } from '../../../wizard/portal/lockouts.ts';
 import { testEngine } from '../../support/engines.ts';
@@ -16,7 +17,7 @@ const engine = testEngine();
 
 function lockoutsOf({ dir, at }: TestCluster) {
   const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  return portalLockouts(plan, dir, new Date(), 'pki').then(({ users }) => users);
+  return portalLockouts(plan, onDisk(dir), new Date(), 'pki').then(({ users }) => users);
 }
 
 const { serial } = requires('etcdctl', 'curl', ...(engine === 'etcd' ? ['etcd'] : []));

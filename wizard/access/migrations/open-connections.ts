@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { coversIntervals } from '#cluster';
+import type { DirState } from '../../dir/dir-state.ts';
 import { type OwedRestart, owedRestartsSection, type ProcessMark } from '../../dir/owed-restarts.ts';
 import { StateSection, updateState } from '../../dir/state.ts';
 import { type EffectivePermissions, toEffectivePermissions } from '../../members/client/permissions.ts';
@@ -56,15 +57,15 @@ function narrowedRoles(history: AccessHistory, grants: readonly RoleGrant[]): Da
 }
 
 /** Converts what an earlier release knew. Each holder gets one entry of each kind, for their latest loss. */
-export async function readEarlierRestarts(plan: Plan, dir: string, now: Date): Promise<OwedRestart[]> {
-  const history = await openHistoryFile(dir).read();
+export async function readEarlierRestarts(plan: Plan, dirState: DirState, now: Date): Promise<OwedRestart[]> {
+  const history = await openHistoryFile(dirState.dir).read();
   const grants = grantsFromHistory(history);
-  const [closed = {}, late = []] = [await watchesClosed.read(dir), await lateRejections.read(dir)];
+  const [closed = {}, late = []] = [await watchesClosed.read(dirState), await lateRejections.read(dirState)];
   const losses: DatedLoss[] = [
     ...lostCredentials(history),
     ...lostRoles(grants, now),
     ...narrowedRoles(history, grants),
-    ...((await unloggedLosses.read(dir)) ?? []),
+    ...((await unloggedLosses.read(dirState)) ?? []),
   ];
   const markOf = ({ kind, user, at }: DatedLoss, member: string): ProcessMark | undefined => {
     if (kind === 'watches') return at <= (closed[member] ?? '') ? undefined : { lostAt: at };
@@ -85,10 +86,10 @@ export async function readEarlierRestarts(plan: Plan, dir: string, now: Date): P
 }
 
 /** Call it before the history gets an event, which would otherwise count as a loss under an earlier release. */
-export async function migrateOwedRestarts(plan: Plan, dir: string, now: Date): Promise<void> {
-  if ((await owedRestartsSection.read(dir)) !== undefined) return;
-  const owedRestarts = await readEarlierRestarts(plan, dir, now);
-  await updateState(dir, ({ unloggedLosses: _, watchesClosed: __, lateRejections: ___, ...rest }) => ({
+export async function migrateOwedRestarts(plan: Plan, dirState: DirState, now: Date): Promise<void> {
+  if ((await owedRestartsSection.read(dirState)) !== undefined) return;
+  const owedRestarts = await readEarlierRestarts(plan, dirState, now);
+  await updateState(dirState, ({ unloggedLosses: _, watchesClosed: __, lateRejections: ___, ...rest }) => ({
     owedRestarts,
     ...rest,
   }));

@@ -56,7 +56,7 @@ const refused = (reason: string, hint: string): WizardError =>
  * @throws {@link WizardError} `answer-refused` if nothing would end the grant.
  */
 export async function requireEnforcer(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dirState, runtime } = workspace;
   const enforcer = enforcerOf(plan);
   if (enforcer === 'store') {
     const names = await findOutdatedMembers(workspace);
@@ -64,8 +64,8 @@ export async function requireEnforcer(workspace: Workspace): Promise<void> {
       throw refused(`the version of Quorate on ${formatNames(names)} does not end grants`, 'upgrade the members first');
   }
   if (enforcer !== 'process' && enforcer !== 'hosts') return;
-  const manager = await runtime.driver.manager(dir);
-  if (manager === 'adopted-local' || (manager === 'user' && (await isAdopted(dir)))) {
+  const manager = await runtime.driver.manager(dirState);
+  if (manager === 'adopted-local' || (manager === 'user' && (await isAdopted(dirState)))) {
     if (plan.portal !== undefined) return;
     const takeOver = command(enforcer === 'process' ? 'up' : 'deploy');
     const hint = `take them over with ${takeOver}, or set up the portal: ${command('portal')}`;

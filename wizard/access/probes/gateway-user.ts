@@ -68,12 +68,12 @@ const isAffected = async ({ plan, dir }: Workspace): Promise<boolean> =>
 
 /** The serial numbers of the certificates without a common name that a member may still admit. */
 async function listNamelessSerials(workspace: Workspace): Promise<readonly string[]> {
-  const { dir, now } = workspace;
+  const { dir, dirState, now } = workspace;
   if (!(await isAffected(workspace))) return [];
   const valid = await withDirLedgers({ dir }, (ledgers) =>
     ledgers.flatMap((ledger) => [...ledger.select({ now: now(), subject: '', states: ['issued'] })]),
   );
-  const all = [...valid, ...(await readUnconfirmedRevocations(dir, now()))];
+  const all = [...valid, ...(await readUnconfirmedRevocations(dirState, now()))];
   return all.filter(({ subject }) => subject === '').map(({ serial }) => serial);
 }
 
@@ -107,8 +107,11 @@ async function hasRole(workspace: Workspace, user: string): Promise<boolean> {
 }
 
 /** The members that Quorate runs are left out, because their gateways use the server certificate. */
-async function findUnverified({ dir, runtime }: Workspace, results: readonly Verification[]): Promise<Verification[]> {
-  const foreign = await runtime.driver.foreignMembers(dir);
+async function findUnverified(
+  { dirState, runtime }: Workspace,
+  results: readonly Verification[],
+): Promise<Verification[]> {
+  const foreign = await runtime.driver.foreignMembers(dirState);
   return results.filter(({ outcome, member = '' }) => outcome === 'unverified' && foreign.includes(member));
 }
 
@@ -133,8 +136,8 @@ function unverifiedGatewaysError({ runtime }: Workspace, unknown: readonly Verif
  * @throws {@link WizardError} `not-running` if that is unknown for a member.
  */
 async function testGateways(workspace: Workspace): Promise<string | undefined> {
-  const { plan, dir, now } = workspace;
-  if (!(await isAdopted(dir))) return undefined;
+  const { plan, dirState, now } = workspace;
+  if (!(await isAdopted(dirState))) return undefined;
   let pair: Promise<KeyPair> | undefined;
   const createPair = async (): Promise<KeyPair> => {
     const key = await generateKey(plan.pki.keyType);
@@ -173,9 +176,9 @@ export async function checkNamelessCertificate(workspace: Workspace): Promise<vo
 
 /** The users whose certificate for the gateway is issued once auth is enabled. */
 async function listWaitingGatewayUsers(workspace: Workspace): Promise<readonly string[]> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   const users = kitUsersOf(plan).filter(isGatewayUser);
-  if (users.length === 0 || !(await isAdopted(dir)) || !(await isAffected(workspace))) return [];
+  if (users.length === 0 || !(await isAdopted(dirState)) || !(await isAffected(workspace))) return [];
   const waiting = await mapConcurrent(users, async ({ name }) =>
     (await pathExists(join(dir, kitFiles(name).certificate))) ? [] : name,
   );
@@ -187,7 +190,7 @@ async function listWaitingGatewayUsers(workspace: Workspace): Promise<readonly s
  * A member that does not respond is reported, but does not block every grant.
  */
 async function findOwnName(workspace: Workspace, names: readonly string[]): Promise<string | undefined> {
-  const pairs = (await isAdopted(workspace.dir)) ? await readNamelessKeyPairs(workspace) : [];
+  const pairs = (await isAdopted(workspace.dirState)) ? await readNamelessKeyPairs(workspace) : [];
   if (pairs.length === 0) return undefined;
   let user: string | undefined;
   const run = async (at: ProbedMember): Promise<Outcome> => {
@@ -261,9 +264,9 @@ export async function findBorrowedUser(at: ProbedMember, candidate: KeyPair): Pr
 }
 
 /** Those in kits, those of `cert issue`, and the stand-ins for revoked ones. */
-async function readNamelessKeyPairs({ plan, dir, now }: Workspace): Promise<readonly KeyPair[]> {
+async function readNamelessKeyPairs({ plan, dir, dirState, now }: Workspace): Promise<readonly KeyPair[]> {
   const kits = plan.access.users.filter(isGatewayUser).map(({ name }) => kitFolder(name));
-  const standIns = (await readUnconfirmedRevocations(dir, now())).filter(({ subject }) => subject === '');
+  const standIns = (await readUnconfirmedRevocations(dirState, now())).filter(({ subject }) => subject === '');
   const pairs: KeyPair[] = standIns.map(({ cert, key }) => ({ cert, key }));
   for (const folder of [...kits, issuedFolder('proxy-client')].map((path) => join(dir, path)))
     for (const file of (await listFolder(folder)).filter((name) => name.endsWith('.key'))) {
@@ -281,7 +284,7 @@ export async function verifyGatewayNeedsPassword(workspace: Workspace): Promise<
     statement: { claim: 'gateway-needs-password', subject: workspace.plan.cluster.name },
     async run(at) {
       const presented = await findPrivilegedUser(at);
-      const isSuspect = presented !== undefined || (await isAdopted(workspace.dir));
+      const isSuspect = presented !== undefined || (await isAdopted(workspace.dirState));
       if (!isSuspect || !(await at.root.auth.status(at.call)).enabled) return confirmed;
       for (const pair of await readNamelessKeyPairs(workspace)) {
         const user = await findBorrowedUser(at, pair);

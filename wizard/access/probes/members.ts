@@ -136,9 +136,9 @@ export async function probeMembers(
   probes: readonly Probe[],
   only = workspace.plan.members,
 ): Promise<readonly Verification[]> {
-  const { dir, signal } = workspace;
+  const { dirState, signal } = workspace;
   if (probes.length === 0 || only.length === 0) return [];
-  const kit = loadKit(rootUserAndRole, dir);
+  const kit = loadKit(rootUserAndRole, dirState);
   const tried = probes.slice(0, maxProbes);
   const clusterWide = tried.filter(({ statement }) => clusterWideClaims.includes(statement.claim));
   const [ofPlanned, ofUnplanned] = await Promise.all([

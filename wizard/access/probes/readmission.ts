@@ -19,8 +19,8 @@ const refusal = (name: string, why: string, otherwise: string): WizardError =>
  * @throws {@link WizardError} `answer-refused`
  */
 export async function refuseReadmission(workspace: Workspace, names: readonly string[]): Promise<void> {
-  const { plan, dir, now, runtime } = workspace;
-  const risks = await findNameRisks(dir, names, now());
+  const { plan, dirState, now, runtime } = workspace;
+  const risks = await findNameRisks(dirState, names, now());
   if (risks.length === 0) return;
   const adopted = risks.find(({ hasUnknownCertificate }) => hasUnknownCertificate);
   if (adopted !== undefined) {
@@ -36,7 +36,7 @@ export async function refuseReadmission(workspace: Workspace, names: readonly st
     risks.flatMap(({ name, unconfirmed }) => unconfirmed.map(({ serial }) => [serial, name])),
   );
   const isNamed = ({ serial = '' }: { readonly serial?: string }): boolean => nameBySerial.has(serial);
-  const foreign = await runtime.driver.foreignMembers(dir);
+  const foreign = await runtime.driver.foreignMembers(dirState);
   const results = (await probeRevocations(workspace, isNamed)).filter(isNamed);
   const accepted = results.filter(isAccepted);
   const provided = plan.members.map(({ name }) => name).filter((name) => !foreign.includes(name));

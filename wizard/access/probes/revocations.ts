@@ -5,6 +5,7 @@ import { ClusterError } from '#cluster';
 import { authorityFiles, generateKey, keyToPem, type LedgerEntry } from '#pki';
 import { currentAdoptedUsers, removedAdoptedUsers } from '../../dir/adoption.ts';
 import { withDirAuthority, withDirLedger } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { pkiFolder } from '../../dir/layout.ts';
 import { rosterSection } from '../../dir/roster-section.ts';
 import { listCaFolders } from '../../dir/rotation-stage.ts';
@@ -41,8 +42,8 @@ async function groupByCaFolder(dir: string, entries: readonly LedgerEntry[]): Pr
  * they are all in one revocation list.
  */
 export async function expectRejection(workspace: Workspace, revoked: readonly LedgerEntry[]): Promise<void> {
-  const { plan, dir, now } = workspace;
-  const known = new Set((await readUnconfirmedRevocations(dir, now())).map(({ serial }) => serial));
+  const { plan, dir, dirState, now } = workspace;
+  const known = new Set((await readUnconfirmedRevocations(dirState, now())).map(({ serial }) => serial));
   const entries = revoked.filter(({ serial, notAfter }) => !known.has(serial) && Date.parse(notAfter) > +now());
   if (entries.length === 0 || !hasCluster(plan)) return;
   const key = await generateKey(plan.pki.keyType);
@@ -56,7 +57,7 @@ export async function expectRejection(workspace: Workspace, revoked: readonly Le
       }
     });
   }
-  await updateUnconfirmedRevocations(dir, now(), (present) => [...added, ...present]);
+  await updateUnconfirmedRevocations(dirState, now(), (present) => [...added, ...present]);
 }
 
 function unplannedMemberSteps({ dir, runtime }: Workspace, member: string): readonly NextStep[] {
@@ -68,11 +69,11 @@ function unplannedMemberSteps({ dir, runtime }: Workspace, member: string): read
 
 /** How to make a member read the revocation list. */
 export async function enforcementSteps(workspace: Workspace, member: string): Promise<readonly NextStep[]> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   if (!plan.members.some(({ name }) => name === member)) return unplannedMemberSteps(workspace, member);
   const { driver, texts } = workspace.runtime;
   const deliver = texts.deliver(dir);
-  if (!(await driver.foreignMembers(dir)).includes(member))
+  if (!(await driver.foreignMembers(dirState)).includes(member))
     return [deliver === undefined ? { command: ['doctor'] } : { text: `to install the revocation list: ${deliver}` }];
   const crl = join(dir, pkiFolder, authorityFiles.crlDer);
   const flags = (await asksForCertificate(workspace, member))
@@ -108,7 +109,7 @@ async function remedies(
 ): Promise<Hint> {
   const closing = workspace.engine.closesRevokedConnections ? [] : [closingStep];
   const enforce = [...(await enforcementSteps(workspace, member.name)), ...closing];
-  const isForeign = (await workspace.runtime.driver.foreignMembers(workspace.dir)).includes(member.name);
+  const isForeign = (await workspace.runtime.driver.foreignMembers(workspace.dirState)).includes(member.name);
   if (!isForeign) return enforce;
   if (user === '' || user === rootUserAndRole) return [...enforce, ignoredList];
   const text = authIsOn
@@ -117,9 +118,9 @@ async function remedies(
   return [...enforce, { text }, ignoredList];
 }
 
-async function isRemovedUser(dir: string, name: string): Promise<boolean> {
-  if ((await removedAdoptedUsers(dir)).includes(name)) return true;
-  return (await rosterSection.read(dir))?.removed.some((user) => user.name === name) === true;
+async function isRemovedUser(dirState: DirState, name: string): Promise<boolean> {
+  if ((await removedAdoptedUsers(dirState)).includes(name)) return true;
+  return (await rosterSection.read(dirState))?.removed.some((user) => user.name === name) === true;
 }
 
 /**
@@ -127,7 +128,7 @@ async function isRemovedUser(dir: string, name: string): Promise<boolean> {
  * its holder's user, so the lack of such a user means nothing unless that user was removed.
  */
 async function findUse(
-  dir: string,
+  dirState: DirState,
   at: ProbedMember,
   subject: string,
   admission: Admission,
@@ -136,8 +137,8 @@ async function findUse(
   const ignoresNames = admission === 'user-empty';
   if ((await readRolesAt(at, subject)) !== undefined) return ignoresNames ? 'with-password' : 'as-user';
   // The store does not reveal which users from before an adoption have a password.
-  const usesPasswords = ignoresNames || (await currentAdoptedUsers(dir)).length > 0;
-  return usesPasswords && !(await isRemovedUser(dir, subject)) ? 'with-password' : 'none';
+  const usesPasswords = ignoresNames || (await currentAdoptedUsers(dirState)).length > 0;
+  return usesPasswords && !(await isRemovedUser(dirState, subject)) ? 'with-password' : 'none';
 }
 
 /** An accepted certificate refutes its revocation even if the gateway does not say what else it gives. */
@@ -161,7 +162,7 @@ function revocationProbe(workspace: Workspace, { serial, subject, cert, key }: U
           `${works} without a password, as the user ${quoteIfNeeded(borrowed)}`,
           gatewayUserRemedy(borrowed),
         );
-      const use = await findUse(workspace.dir, at, subject, admission);
+      const use = await findUse(workspace.dirState, at, subject, admission);
       if (use === 'none') return { ...confirmed, claim: 'certificate-unusable' };
       if (use === 'as-user') return refuted(works, await remedies(workspace, at, subject, true));
       return refuted(`${works} with any user's valid password`, await remedies(workspace, at, '', true));
@@ -195,7 +196,7 @@ export async function probeRevocations(
   first: Filter,
   { more = [], only }: RevocationProbeOptions = {},
 ): Promise<readonly Verification[]> {
-  const all = await readUnconfirmedRevocations(workspace.dir, workspace.now());
+  const all = await readUnconfirmedRevocations(workspace.dirState, workspace.now());
   const others = all.filter((each) => !first(each));
   const preferred = all.filter(first);
   const tried = [...preferred, ...others.slice(0, Math.max(0, maxProbes - more.length - preferred.length))];
@@ -211,8 +212,10 @@ export async function confirmRevocations(
   wanted: Filter,
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
-  const { dir, now } = workspace;
-  const serials = new Set((await readUnconfirmedRevocations(dir, now())).filter(wanted).map(({ serial }) => serial));
+  const { dirState, now } = workspace;
+  const serials = new Set(
+    (await readUnconfirmedRevocations(dirState, now())).filter(wanted).map(({ serial }) => serial),
+  );
   const results = await probeRevocations(workspace, wanted, { more });
   const isEnforced = (serial: string): boolean => {
     const own = results.filter((each) => each.serial === serial);
@@ -223,7 +226,7 @@ export async function confirmRevocations(
     if (own.length === 0 || revocation.probe === 'accepted') return revocation;
     return { ...revocation, probe: own.some(isAccepted) ? 'accepted' : 'unanswered' };
   };
-  await updateUnconfirmedRevocations(dir, now(), (present) =>
+  await updateUnconfirmedRevocations(dirState, now(), (present) =>
     present.filter(({ serial }) => !isEnforced(serial)).map(withResult),
   );
   return results.filter(({ serial }) => serial === undefined || serials.has(serial));

@@ -7,10 +7,10 @@ import type { Member } from '../../plan/plan.ts';
 
 /** Whether a running member announces other CAs than those in its file in DIR. False if that can't be observed. */
 export async function trustsOtherCas(
-  { dir, signal, runtime }: Workspace,
+  { dir, dirState, signal, runtime }: Workspace,
   { name, host, clientPort: port }: Member,
 ): Promise<boolean> {
-  if ((await runtime.driver.foreignMembers(dir)).includes(name)) return false;
+  if ((await runtime.driver.foreignMembers(dirState)).includes(name)) return false;
   const written = await readCertificates(join(dir, memberFolder(name), memberFiles.ca)).catch(() => undefined);
   const accepted = await readAcceptedCas({ endpoint: { host, port }, signal });
   if (written === undefined || accepted === undefined) return false;

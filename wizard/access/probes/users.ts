@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { type EtcdClient, hasCode } from '#cluster';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles } from '../../dir/layout.ts';
 import { readPassword } from '../../dir/passwords.ts';
 import { type LoadedKit, loadKit } from '../../members/client/client.ts';
@@ -59,12 +60,12 @@ async function tryPassword({ root, call }: ProbedMember, name: string, password:
 }
 
 /** Tries the user's kit in DIR. */
-export function kitProbe(dir: string, name: string): Probe {
+export function kitProbe(dirState: DirState, name: string): Probe {
   let kit: Promise<LoadedKit> | undefined;
   return {
     statement: { claim: 'kit-works', subject: name },
     async run(at) {
-      kit ??= loadKit(name, dir);
+      kit ??= loadKit(name, dirState);
       const { connect } = await kit;
       const signIn = { name, what: `the kit of ${name}`, hint: doctor };
       const attempt = async (): Promise<Outcome> => {
@@ -72,7 +73,7 @@ export function kitProbe(dir: string, name: string): Probe {
         return trySignIn(client, at, signIn).finally(() => client.close());
       };
       const outcome = orRejection(await unlessRejected(at, attempt), signIn);
-      const password = await readPassword(join(dir, kitFiles(name).password));
+      const password = await readPassword(join(dirState.dir, kitFiles(name).password));
       return outcome === confirmed && password !== undefined ? tryPassword(at, name, password) : outcome;
     },
   };

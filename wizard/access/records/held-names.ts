@@ -1,6 +1,7 @@
 // Tracks the names of removed users that are held: the portal must not give them to a new user, because a member may
 // still accept the former user's certificate, or serve a connection that was opened with it.
 
+import type { DirState } from '../../dir/dir-state.ts';
 import { findNameRisks, type NameRisk } from '../../dir/name-risks.ts';
 import { connectedNames, owedRestartsSection } from '../../dir/owed-restarts.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
@@ -13,17 +14,17 @@ import { readRoster } from './roster.ts';
  * decides this, because the portal can't test whether members reject a revoked certificate. A member that did not
  * respond to that test is assumed to get the revocation list, but only if Quorate manages the files of all members.
  */
-export async function readRemovals(plan: Plan, dir: string, now: Date): Promise<RemovalRecord[]> {
-  const { removed } = await readRoster(plan, dir, now);
+export async function readRemovals(plan: Plan, dirState: DirState, now: Date): Promise<RemovalRecord[]> {
+  const { removed } = await readRoster(plan, dirState, now);
   const risks = await findNameRisks(
-    dir,
+    dirState,
     removed.map(({ name }) => name),
     now,
   );
-  const hasForeignMembers = risks.length > 0 && (await runtimeFor(plan).driver.foreignMembers(dir)).length > 0;
+  const hasForeignMembers = risks.length > 0 && (await runtimeFor(plan).driver.foreignMembers(dirState)).length > 0;
   const isHeld = ({ hasUnknownCertificate, unconfirmed }: NameRisk): boolean =>
     hasForeignMembers || hasUnknownCertificate || unconfirmed.some(({ probe }) => probe !== 'unanswered');
-  const connected = connectedNames((await owedRestartsSection.read(dir)) ?? []);
+  const connected = connectedNames((await owedRestartsSection.read(dirState)) ?? []);
   const held = new Set([...risks.filter(isHeld).map(({ name }) => name), ...connected]);
   return removed.map(({ name, at }) => (held.has(name) ? { name, at, nameState: 'held' } : { name, at }));
 }

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type * as z from 'zod';
 import { authorityState, type Ledger, listSubfolders, pathExists, stateOf } from '#pki';
 import { withDirLedger } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles, kitsFolder, pkiFolder } from '../../dir/layout.ts';
 import { type rosterSchema, rosterSection } from '../../dir/roster-section.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -22,14 +23,15 @@ export const plannedUsers = (plan: Plan): UserRoster['users'] =>
  * Reads the roster from DIR's state file. Returns undefined if none was recorded.
  * @throws {@link WizardError} `files-refused` if the file is damaged.
  */
-export const recordedRoster = (dir: string): Promise<UserRoster | undefined> => rosterSection.read(dir);
+export const recordedRoster = (dirState: DirState): Promise<UserRoster | undefined> => rosterSection.read(dirState);
 
 /**
  * Returns the recorded roster. If there is none, it is reconstructed from the plan, the client kits and the ledger.
  * @throws {@link WizardError} `files-refused` if the state file is damaged.
  */
-export async function readRoster(plan: Plan, dir: string, now: Date): Promise<UserRoster> {
-  const recorded = await recordedRoster(dir);
+export async function readRoster(plan: Plan, dirState: DirState, now: Date): Promise<UserRoster> {
+  const { dir } = dirState;
+  const recorded = await recordedRoster(dirState);
   if (recorded !== undefined) return recorded;
   const users = plannedUsers(plan);
   if ((await authorityState(join(dir, pkiFolder))).state !== 'whole') return { users, removed: [] };
@@ -45,9 +47,9 @@ export async function readRoster(plan: Plan, dir: string, now: Date): Promise<Us
 
 /** Users whose entries were deleted from the plan. They keep their access until the whole plan is applied. */
 export async function usersMissingFromPlan(workspace: Workspace, now = workspace.now()): Promise<readonly string[]> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const planned = new Set(usersOf(plan).map(({ name }) => name));
-  return (await readRoster(plan, dir, now)).users.flatMap(({ name }) => (planned.has(name) ? [] : name));
+  return (await readRoster(plan, dirState, now)).users.flatMap(({ name }) => (planned.has(name) ? [] : name));
 }
 
 /**
@@ -65,4 +67,5 @@ function removedInLedger(ledger: Ledger, now: Date): RemovedUser[] {
 }
 
 /** Saves the roster. The caller must hold the lock of DIR. */
-export const writeRoster = (dir: string, roster: UserRoster): Promise<void> => rosterSection.write(dir, roster);
+export const writeRoster = (dirState: DirState, roster: UserRoster): Promise<void> =>
+  rosterSection.write(dirState, roster);

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { DirState } from '../../dir/dir-state.ts';
 import { StateSection } from '../../dir/state.ts';
 import { type Plan, usersOf } from '../../plan/plan.ts';
 import { listPortalUserNames, listPortalUsers, savePortalUser } from './people.ts';
@@ -14,10 +15,10 @@ const section = new StateSection('portalKeys', z.array(z.base64()));
  * Saves the current record encryption key in DIR.
  * @returns The earlier keys. They are kept because a snapshot that needs them may be restored at any time.
  */
-export async function rememberRecordKey(dir: string, seal: Uint8Array): Promise<readonly Uint8Array[]> {
-  const known = (await section.read(dir)) ?? [];
+export async function rememberRecordKey(dirState: DirState, seal: Uint8Array): Promise<readonly Uint8Array[]> {
+  const known = (await section.read(dirState)) ?? [];
   const present = Buffer.from(seal).toString('base64');
-  if (!known.includes(present)) await section.update(dir, (saved = []) => [...new Set([...saved, present])]);
+  if (!known.includes(present)) await section.update(dirState, (saved = []) => [...new Set([...saved, present])]);
   return known.filter((each) => each !== present).map((each) => Buffer.from(each, 'base64'));
 }
 
@@ -42,20 +43,20 @@ export async function reencryptPortalUsers(
 
 const moveSection = new StateSection('portalKeyMove', z.object({ from: z.base64(), toId: z.string() }));
 
-export const rememberRecordKeyMove = (dir: string, from: Uint8Array, to: Uint8Array): Promise<void> =>
-  moveSection.write(dir, { from: Buffer.from(from).toString('base64'), toId: recordKeyId(to) });
+export const rememberRecordKeyMove = (dirState: DirState, from: Uint8Array, to: Uint8Array): Promise<void> =>
+  moveSection.write(dirState, { from: Buffer.from(from).toString('base64'), toId: recordKeyId(to) });
 
 /**
  * Ends the move to a new key type. Call this once the portal no longer writes with the earlier key. Records encrypted
  * with that key are not trusted afterwards.
  */
-export const forgetRecordKeyMove = (dir: string): Promise<void> => moveSection.write(dir, undefined);
+export const forgetRecordKeyMove = (dirState: DirState): Promise<void> => moveSection.write(dirState, undefined);
 
 /**
  * Re-encrypts all of the portal's records after its key was replaced by one of another type. Call this before
  * `reencryptPortalUsers`, which would drop the refresh tokens.
  */
-export async function reencryptMovedRecords(store: EncryptedStore, dir: string): Promise<void> {
-  const move = await moveSection.read(dir);
+export async function reencryptMovedRecords(store: EncryptedStore, dirState: DirState): Promise<void> {
+  const move = await moveSection.read(dirState);
   if (move?.toId === store.sealId) await store.reencrypt('/quorate/portal/', Buffer.from(move.from, 'base64'));
 }

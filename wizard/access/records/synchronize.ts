@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { dayMs, pathExists, readTextIfPresent } from '#pki';
+import type { DirState } from '../../dir/dir-state.ts';
 import { portalFiles, portalFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { withRootClient } from '../../members/client/client.ts';
@@ -92,11 +93,11 @@ const runsFromDir = async ({ member }: PortalSettings, dir: string): Promise<boo
 
 export async function withPortalRecords<Result>(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   work: (records: PortalRecords, store: EncryptedStore) => Promise<Result>,
 ): Promise<Result> {
-  const seal = await sealOf(plan, dir);
-  return withRootClient(plan, dir, (client) => {
+  const seal = await sealOf(plan, dirState.dir);
+  return withRootClient(plan, dirState, (client) => {
     const store = new EncryptedStore(client, seal);
     return work(new PortalRecords(store), store);
   });
@@ -115,9 +116,10 @@ function unlessStoreFails(error: unknown): undefined {
  */
 export async function synchronizeHistory(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   { mayLag = false } = {},
 ): Promise<{ history: AccessHistory; isComplete: boolean; hasJournal: boolean }> {
+  const { dir } = dirState;
   const file = openHistoryFile(dir);
   const { portal } = plan;
   if (portal === undefined || !(await hasPortal(plan, dir)))
@@ -129,7 +131,9 @@ export async function synchronizeHistory(
   const stored =
     mayLag && report !== undefined
       ? []
-      : await withPortalRecords(plan, dir, (_records, store) => exchangeEvents(store, own)).catch(unlessStoreFails);
+      : await withPortalRecords(plan, dirState, (_records, store) => exchangeEvents(store, own)).catch(
+          unlessStoreFails,
+        );
   const local = report === undefined ? await new Journal(journalFolderIn(dir)).history.read() : [];
   const history = await file.merge([...(report?.history ?? []), ...(stored ?? []), ...local]);
   const events = report === undefined ? [] : eventsMissingFrom(report.history ?? own, history);
@@ -175,13 +179,14 @@ export interface UsersView {
  * Reads the data for a list of users. With many users, this is much faster than `synchronizePortal`, because it does
  * not update the ledger.
  */
-export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersView> {
+export async function readPortalUsers(plan: Plan, dirState: DirState): Promise<UsersView> {
+  const { dir } = dirState;
   if (!(await hasPortal(plan, dir))) return { history: await openHistoryFile(dir).read(), invitations: [], latest: [] };
-  const earlierSeals = await rememberRecordKey(dir, await sealOf(plan, dir));
+  const earlierSeals = await rememberRecordKey(dirState, await sealOf(plan, dir));
   const [{ history }, stored] = await Promise.all([
-    synchronizeHistory(plan, dir, { mayLag: true }),
-    withPortalRecords(plan, dir, async (records, store) => {
-      await reencryptMovedRecords(store, dir);
+    synchronizeHistory(plan, dirState, { mayLag: true }),
+    withPortalRecords(plan, dirState, async (records, store) => {
+      await reencryptMovedRecords(store, dirState);
       await reencryptPortalUsers(store, earlierSeals, plan);
       return Promise.all([records.invitations(), records.latestCertificates(), store.sealId]);
     }).catch(unlessStoreFails),
@@ -194,26 +199,28 @@ export async function readPortalUsers(plan: Plan, dir: string): Promise<UsersVie
 /**
  * Records the portal's certificates in the ledger, and sends revocations and removed users to the store and the portal.
  */
-export async function synchronizePortal(given: Plan, dir: string, now: Date): Promise<PortalView> {
+export async function synchronizePortal(given: Plan, dirState: DirState, now: Date): Promise<PortalView> {
+  const { dir } = dirState;
   const plan = await withExistingPortal(given, dir);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
     return { ...withoutPortal, history: await openHistoryFile(dir).read() };
-  return synchronize(plan, plan.portal, given.portal ?? plan.portal, dir, now);
+  return synchronize(plan, plan.portal, given.portal ?? plan.portal, dirState, now);
 }
 
 const revokedDevicesIn = (history: AccessHistory): string[] =>
   history.flatMap(({ kind, device }) => (kind === 'device-revoked' && device !== undefined ? [device] : []));
 
 /** Sends DIR's removals to the store and the portal, and collects their records and the portal's journal. */
-async function collect(plan: Plan, portal: PortalSettings, dir: string, seal: Uint8Array, now: Date) {
-  const earlierSeals = await rememberRecordKey(dir, seal);
+async function collect(plan: Plan, portal: PortalSettings, dirState: DirState, seal: Uint8Array, now: Date) {
+  const { dir } = dirState;
+  const earlierSeals = await rememberRecordKey(dirState, seal);
   const own = await openHistoryFile(dir).read();
-  const users = await readRemovals(plan, dir, now);
+  const users = await readRemovals(plan, dirState, now);
   // Send the revocations before reading. Once the portal has them, it issues no certificate to those users and devices
   // that this read would miss.
   const removals = mergeRevocations([{ certificates: [], users, devices: revokedDevicesIn(own) }], now);
-  const stored = await withPortalRecords(plan, dir, async (records, store) => {
-    await reencryptMovedRecords(store, dir);
+  const stored = await withPortalRecords(plan, dirState, async (records, store) => {
+    await reencryptMovedRecords(store, dirState);
     await reencryptPortalUsers(store, earlierSeals, plan);
     const revocations = await records.addRevocations(removals, now);
     const [issued, people, events] = await Promise.all([
@@ -246,14 +253,15 @@ async function synchronize(
   plan: Plan,
   portal: PortalSettings,
   planned: PortalSettings,
-  dir: string,
+  dirState: DirState,
   now: Date,
 ): Promise<PortalView> {
+  const { dir } = dirState;
   const seal = await sealOf(plan, dir);
-  const collected = await collect(plan, portal, dir, seal, now);
+  const collected = await collect(plan, portal, dirState, seal, now);
   const { stored, report, known } = collected;
   if (stored !== undefined && (report !== undefined || (await runsFromDir(portal, dir))))
-    await forgetRecordKeyMove(dir);
+    await forgetRecordKeyMove(dirState);
   const people = stored?.people ?? [];
   const roots = usersOf(plan).filter(({ roles }) => roles.includes(rootUserAndRole));
   const names = new Set([...roots, ...people, ...known].map(({ name }) => name));
@@ -276,10 +284,10 @@ async function synchronize(
     await exchangeRecords(seal, portal, { revocations, events, historyDigest: historyDigest(history) });
   const revoked = new Set(revocations.certificates.map(({ serial }) => serial));
   const lost = new Set(revocations.devices);
-  const { users: recorded } = await readRoster(plan, dir, now);
+  const { users: recorded } = await readRoster(plan, dirState, now);
   const invitations =
     stored &&
-    (await withPortalRecords(plan, dir, async (records, store) => {
+    (await withPortalRecords(plan, dirState, async (records, store) => {
       await records.addRevocations(revocations, now);
       await storeEvents(store, eventsMissingFrom(collected.history, history));
       await records.forget([

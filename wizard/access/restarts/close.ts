@@ -16,8 +16,8 @@ import { type OpenConnections, type OwedRestarts, observeOwedRestarts } from './
 
 /** Why Quorate can't restart the members. Undefined if it can. */
 export async function findRestartObstacle(workspace: Workspace): Promise<string | undefined> {
-  const { dir, runtime } = workspace;
-  if (!['local', 'ssh'].includes(await runtime.driver.manager(dir))) return 'Quorate does not control the members';
+  const { dirState, runtime } = workspace;
+  if (!['local', 'ssh'].includes(await runtime.driver.manager(dirState))) return 'Quorate does not control the members';
   const stopped = await stoppedMembers(workspace);
   return stopped.length === 0 ? undefined : `a restart without ${formatNames(stopped)} could lose the quorum`;
 }

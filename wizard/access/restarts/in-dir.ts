@@ -12,22 +12,24 @@ import { migrateOwedRestarts, readEarlierRestarts } from '../migrations/open-con
 import { findReachableMembers, type ObserverSite, observeMembers } from './observe.ts';
 import { settleEntry } from './settle.ts';
 
-type RecordSite = Pick<Workspace, 'plan' | 'dir' | 'now'>;
+type RecordSite = Pick<Workspace, 'plan' | 'dir' | 'dirState' | 'now'>;
 
 /** Whether the members keep serving what was open when access ended. */
 export const keepsConnections = (plan: Plan): boolean => hasCluster(plan) && !engineFor(plan).closesRevokedConnections;
 
-export async function readOwedRestarts({ plan, dir, now }: RecordSite): Promise<readonly OwedRestart[]> {
+export async function readOwedRestarts({ plan, dirState, now }: RecordSite): Promise<readonly OwedRestart[]> {
   if (!keepsConnections(plan)) return [];
-  return (await owedRestartsSection.read(dir)) ?? readEarlierRestarts(plan, dir, now());
+  // Upkeep adds entries without DIR's lock, and no command may overlook one.
+  dirState.stateFile.refresh();
+  return (await owedRestartsSection.read(dirState)) ?? readEarlierRestarts(plan, dirState, now());
 }
 
 async function update(
-  { plan, dir, now }: RecordSite,
+  { plan, dirState, now }: RecordSite,
   change: (present: readonly OwedRestart[]) => OwedRestart[],
 ): Promise<void> {
-  await migrateOwedRestarts(plan, dir, now());
-  await owedRestartsSection.update(dir, (present = []) => change(present));
+  await migrateOwedRestarts(plan, dirState, now());
+  await owedRestartsSection.update(dirState, (present = []) => change(present));
 }
 
 /** Replaces each entry by what `settle` has returned for it, unless it has changed since it was read. */
@@ -83,11 +85,11 @@ export async function withdrawOwedRestarts(site: RecordSite, holder: string): Pr
 
 /** Like `oweInDir`, for a caller without a workspace. */
 export async function oweInDirAt<Result>(
-  { dir, signal }: Pick<Workspace, 'dir' | 'signal'>,
+  { dir, dirState, signal }: Pick<Workspace, 'dir' | 'dirState' | 'signal'>,
   users: readonly string[],
   change: () => Promise<Result>,
 ): Promise<Result> {
-  const { plan } = (await readDirPlan({ dir })) ?? {};
+  const { plan } = (await readDirPlan({ dirState })) ?? {};
   if (plan === undefined) return change();
-  return oweInDir({ plan, dir, signal, now: () => new Date(), runtime: runtimeFor(plan) }, users, change);
+  return oweInDir({ plan, dir, dirState, signal, now: () => new Date(), runtime: runtimeFor(plan) }, users, change);
 }

@@ -16,11 +16,11 @@ import type { Verification } from '../probes/verification.ts';
 import { readCurrentActivity } from './activity.ts';
 import type { Admission, ClusterObservation, MemberObservation } from './settle.ts';
 
-export type ObserverSite = Pick<Workspace, 'plan' | 'dir' | 'signal' | 'runtime'>;
+export type ObserverSite = Pick<Workspace, 'plan' | 'dir' | 'dirState' | 'signal' | 'runtime'>;
 
 /** The members that Quorate runs on this machine, and that have no process. They will start with DIR's files. */
 export async function findStoppedMembers(site: ObserverSite): Promise<readonly string[]> {
-  const foreign = await site.runtime.driver.foreignMembers(site.dir);
+  const foreign = await site.runtime.driver.foreignMembers(site.dirState);
   return (await stoppedMembers(site)).filter((name) => !foreign.includes(name));
 }
 
@@ -36,11 +36,11 @@ export async function findReachableMembers({ dir }: ObserverSite, among: readonl
  * @param reachable - The plan's members to ask. The others count as silent, unless they are known to be stopped.
  */
 export async function observeMembers(site: ObserverSite, reachable: readonly Member[]): Promise<ClusterObservation> {
-  const { plan, dir, signal } = site;
+  const { plan, dir, dirState, signal } = site;
   const unplanned = reachable.length === 0 ? undefined : await locateUnplannedMembers(site, reachable);
   const stopped = await findStoppedMembers(site);
   const ask = (member: Member): Promise<MemberObservation> =>
-    withRootClient({ ...plan, members: [member] }, dir, async (client) => ({
+    withRootClient({ ...plan, members: [member] }, dirState, async (client) => ({
       member: member.name,
       ...(await readCurrentActivity(client, clientUrl(member), await rootTls(dir), signal)),
     }));
@@ -71,11 +71,11 @@ export async function observeAdmissions(
   entries: readonly OwedRestart[],
   reachable: readonly Member[],
 ): Promise<Admissions> {
-  const { dir } = workspace;
+  const { dirState } = workspace;
   const isOf = ({ kind, serials, users }: OwedRestart, { serial, subject }: UnconfirmedRevocation): boolean =>
     kind === 'connections' && (serials?.includes(serial) === true || users.includes(subject));
   const isWanted = (revocation: UnconfirmedRevocation): boolean => entries.some((entry) => isOf(entry, revocation));
-  const unconfirmed = (await readUnconfirmedRevocations(dir, workspace.now())).filter(isWanted);
+  const unconfirmed = (await readUnconfirmedRevocations(dirState, workspace.now())).filter(isWanted);
   const results = unconfirmed.length === 0 ? [] : await probeRevocations(workspace, isWanted, { only: reachable });
   const pending = await pendingUploads(workspace);
   return {

@@ -58,13 +58,13 @@ const timeoutMs = 60_000;
 
 /** Returns undefined if the store does not respond. */
 async function askStore<Result>(
-  { plan, dir, signal }: Workspace,
+  { plan, dirState, signal }: Workspace,
   members: readonly Member[],
   ask: (client: EtcdClient, late: AbortSignal) => Promise<Result>,
 ): Promise<Result | undefined> {
   if (members.length === 0) return undefined;
   try {
-    return await withRootClient({ ...plan, members }, dir, (client) =>
+    return await withRootClient({ ...plan, members }, dirState, (client) =>
       withTimeout(timeoutMs, signal, (late) => ask(client, late)),
     );
   } catch (error) {
@@ -82,7 +82,7 @@ async function findPowerlessNames(
   reachable: readonly Member[],
   { names, gaining }: { readonly names: readonly string[]; readonly gaining: readonly string[] },
 ): Promise<readonly string[]> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   if (names.length === 0) return [];
   const held = await askStore(workspace, reachable, async (client, signal) =>
     (await client.auth.status({ signal })).enabled
@@ -91,10 +91,10 @@ async function findPowerlessNames(
   );
   if (held === undefined) return [];
   // An adopted etcd may ignore the names in certificates.
-  const signIns = (await adoptedLogin.read(dir)) && (await probeMembers(workspace, [rootSignInProbe], reachable));
+  const signIns = (await adoptedLogin.read(dirState)) && (await probeMembers(workspace, [rootSignInProbe], reachable));
   if (signIns?.every(isRefuted)) return names;
   const removed =
-    plan.portal && new Set((await readRoster(plan, dir, workspace.now())).removed.map(({ name }) => name));
+    plan.portal && new Set((await readRoster(plan, dirState, workspace.now())).removed.map(({ name }) => name));
   return names.filter((name) => !gaining.includes(name) && isPowerless(name, held, removed));
 }
 
@@ -111,7 +111,7 @@ export const isPowerless = (
 
 /** Compares the owed restarts with the members. */
 export async function observeOwedRestarts(workspace: Workspace, options: ObserveOptions = {}): Promise<OwedRestarts> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const { only = plan.members, saves = false, gaining = [], restarted } = options;
   const reachable = keepsConnections(plan) ? await findReachableMembers(workspace, only) : [];
   const own = await readOwedRestarts(workspace);
@@ -136,7 +136,7 @@ export async function observeOwedRestarts(workspace: Workspace, options: Observe
       mapConcurrent(stored, (each) => saveStoredRestart(client, each, settled.get(each.entry), signal)),
     );
     const releasesNames = plan.portal !== undefined && connectedNames(left).size < connectedNames(own).size;
-    if (releasesNames) await synchronizePortal(plan, dir, workspace.now());
+    if (releasesNames) await synchronizePortal(plan, dirState, workspace.now());
   }
 
   const names = [...connectedNames(left.filter(({ needsRole }) => needsRole))];

@@ -96,7 +96,7 @@ async function keysToKeep(
   artifact: ClientAuthorityArtifact,
   authority: Authority,
 ): Promise<Partial<PortalKeyFile>> {
-  const { dir } = run;
+  const { dir, dirState } = run;
   const file = await readKeyFile(join(dir, artifact.keyPath));
   if (file === undefined) return {};
   const { keyPem, outgoing } = file;
@@ -107,7 +107,7 @@ async function keysToKeep(
   const isCancelled = isSignedBy({ pem: outgoing.chainPem }, authority.certificate);
   if (isCancelled) return { keyPem: outgoing.keyPem };
   if ((await outgoingCaFolders(dir)).length > 0) return file;
-  await rememberRecordKeyMove(dir, recordKeyOf(outgoing.keyPem), recordKeyOf(keyPem));
+  await rememberRecordKeyMove(dirState, recordKeyOf(outgoing.keyPem), recordKeyOf(keyPem));
   return { keyPem };
 }
 

@@ -66,8 +66,8 @@ export const copyKind: ArtifactKind<CopyArtifact, Seen> = {
     seen.original === undefined || seen.original === seen.copy
       ? undefined
       : { action: 'replace', because: 'the original has changed' },
-  checkInput: async (dir, artifact, written) => {
-    if (!written.has(artifact.from)) await readOriginal(dir, artifact);
+  checkInput: async (dirState, artifact, written) => {
+    if (!written.has(artifact.from)) await readOriginal(dirState.dir, artifact);
   },
   make: async ({ dir }, artifact) => {
     await replaceFile(join(dir, artifact.path), await readOriginal(dir, artifact), privateMode);

@@ -3,6 +3,7 @@ import { privateMode, readTextIfPresent, replaceFile } from '#pki';
 import { type ApplicationConnection, withSettingsPassword } from '#templates';
 import { readDeclaredAccess } from '../../access/ever-declared.ts';
 import { isAdopted } from '../../dir/adoption.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles } from '../../dir/layout.ts';
 import { readPassword } from '../../dir/passwords.ts';
 import { type ApplicationUser, applications } from '../../plan/applications.ts';
@@ -60,11 +61,11 @@ function describePrefixChange({ user }: SettingsArtifact, { found, wanted }: Com
   return `the ${title} ${setting} of ${name} changes from ${before} to ${after}, and its keys don't move: stop ${title} everywhere before you copy the settings`;
 }
 
-async function requireKnownPrefix(dir: string, { path, user, connection }: SettingsArtifact): Promise<void> {
+async function requireKnownPrefix(dirState: DirState, { path, user, connection }: SettingsArtifact): Promise<void> {
   const layout = keyLayouts[user.application];
   if (layout === undefined || user.prefix !== undefined || !mayIncludeScope(layout, connection.prefix ?? '')) return;
-  if (prefixIn(user.application, await readTextIfPresent(join(dir, path))) !== undefined) return;
-  const mayBeRunning = (await isAdopted(dir)) || (await readDeclaredAccess(dir)).users.has(user.name);
+  if (prefixIn(user.application, await readTextIfPresent(join(dirState.dir, path))) !== undefined) return;
+  const mayBeRunning = (await isAdopted(dirState)) || (await readDeclaredAccess(dirState)).users.has(user.name);
   if (mayBeRunning) throw unknownPrefixError(user, layout);
 }
 

@@ -86,7 +86,7 @@ async function readLatestRecords(
 
 /** @param isStoreDown - avoids waiting for a cluster that is known not to respond */
 export async function observeDevices(
-  { plan, dir, now }: Workspace,
+  { plan, dir, dirState, now }: Workspace,
   isStoreDown: boolean,
 ): Promise<readonly Observation[]> {
   const { portal } = plan;
@@ -94,7 +94,7 @@ export async function observeDevices(
   const source = { kind: 'device', renewedBy: 'device', next: renewDeviceHint, advisory: true } as const;
   const devices = isStoreDown
     ? { certificate: undefined, reason: 'no member responds' }
-    : await withPortalRecords(plan, dir, async (records, { sealId }) => {
+    : await withPortalRecords(plan, dirState, async (records, { sealId }) => {
         const history = await openHistoryFile(dir).read();
         const [issued, revocations] = await Promise.all([readLatestRecords(records, history), records.revocations()]);
         return listDevices({ issued, revocations, history }, portal, sealId, now());

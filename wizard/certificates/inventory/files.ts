@@ -36,10 +36,10 @@ export const firstToExpire = (chain: readonly Certificate[]): Certificate =>
   chain.reduce((first, each) => (each.notAfter < first.notAfter ? each : first));
 
 /** The clients of an adopted cluster have certificates that a rotation would not replace. */
-async function extendCaHint({ plan, dir }: Workspace): Promise<string | undefined> {
+async function extendCaHint({ plan, dir, dirState }: Workspace): Promise<string | undefined> {
   const extended = join(dir, 'ca-extended.crt');
   const advice = `extend it with the same key, then give ${extended} to its members and clients`;
-  if (await needsCaImport(plan, dir)) {
+  if (await needsCaImport(plan, dirState)) {
     const certificate = join(dir, (await adminFiles(dir)).ca);
     return `${advice}: ${extendCaLine({ certificate, key: undefined }, extended)}`;
   }
@@ -55,12 +55,12 @@ async function extendCaHint({ plan, dir }: Workspace): Promise<string | undefine
 }
 
 async function replaceCaHint(workspace: Workspace, chain: readonly Certificate[]): Promise<string> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   if (plan.pki.authority === 'offline-root')
     return `renew its certificate with the offline root, then run ${command('cert ca-install FILE --root FILE')}`;
   if (!runtime.layout.hasMemberFiles) return 'replace the CA with the tool that runs the members';
   if (!hasCluster(plan)) return 'create or import a CA in a new folder, and issue the certificates again from it';
-  const isAdoptedRoot = chain.length === 1 && chain.every(isRoot) && (await isAdopted(dir));
+  const isAdoptedRoot = chain.length === 1 && chain.every(isRoot) && (await isAdopted(dirState));
   const extension = isAdoptedRoot ? await extendCaHint(workspace) : undefined;
   if (extension !== undefined) return extension;
   const isCompanyCa = chain.length > 1 && !(await pathExists(join(dir, pkiFolder, authorityFiles.rootCertificate)));
@@ -71,8 +71,8 @@ async function replaceCaHint(workspace: Workspace, chain: readonly Certificate[]
 
 /** The signing CA, then the one that members still use during a rotation. Each lasts as long as its whole chain. */
 export async function observeCas(workspace: Workspace): Promise<readonly Observation[]> {
-  const { plan, dir } = workspace;
-  const lacksCa = await needsCaImport(plan, dir);
+  const { plan, dir, dirState } = workspace;
+  const lacksCa = await needsCaImport(plan, dirState);
   return mapConcurrent([...new Set([pkiFolder, await serverCaFolder(dir)])], async (folder): Promise<Observation> => {
     const where = lacksCa ? (await adminFiles(dir)).ca : join(folder, authorityFiles.certificate);
     const isOld = folder !== pkiFolder;
@@ -93,8 +93,8 @@ export async function observeCas(workspace: Workspace): Promise<readonly Observa
 }
 
 /** Without `--yes`, a command that has no terminal uploads nothing. */
-const uploadOption = async ({ dir, runtime }: Workspace): Promise<string[]> =>
-  (await runtime.driver.manager(dir)) === 'ssh' ? ['--yes'] : [];
+const uploadOption = async ({ dirState, runtime }: Workspace): Promise<string[]> =>
+  (await runtime.driver.manager(dirState)) === 'ssh' ? ['--yes'] : [];
 
 /** The portal's CA, and its HTTPS certificate if the plan supplies one. */
 export async function observePortalFiles(workspace: Workspace): Promise<readonly Observation[]> {
@@ -131,7 +131,7 @@ export async function readFileEntries(
   workspace: Workspace,
   managed: readonly ManagedCertificate[] | undefined,
 ): Promise<readonly InventoryEntry[]> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, dirState, now } = workspace;
   const next = command('cert renew', ...(await uploadOption(workspace)));
   const entryOf = ({ name, artifact }: CertificateRef, found: Pick<Observation, 'certificate' | 'reason'>) => {
     const member = plan.members.find((each) => name.startsWith(`${each.name}/`));
@@ -150,7 +150,7 @@ export async function readFileEntries(
     });
   const revoked = await readRevokedSerials(workspace);
   const { certificate: ca } = await readFile(dir, join(pkiFolder, authorityFiles.certificate));
-  return mapConcurrent(await listCertificates(plan, dir), async (each): Promise<InventoryEntry> => {
+  return mapConcurrent(await listCertificates(plan, dirState), async (each): Promise<InventoryEntry> => {
     const found = await readFile(dir, each.artifact.path);
     const entry = entryOf(each, found);
     if (found.certificate === undefined) return entry;

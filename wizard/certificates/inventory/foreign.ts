@@ -39,14 +39,14 @@ export async function observeForeignMember(
   member: Member,
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir, dirState, signal } = workspace;
   const { texts } = workspace.runtime;
   const folder = kubeadmOf(plan)?.pki;
   const ownWay = folder === undefined ? texts.deliver(dir) : command('cert renew --yes');
   const otherWay =
     folder === undefined ? 'renew it with the tool that issued it' : `on ${member.name}: kubeadm certs renew all`;
   const renewal: Pick<Observation, 'member' | 'renewedBy' | 'next'> =
-    ownWay === undefined || (await needsCaImport(plan, dir))
+    ownWay === undefined || (await needsCaImport(plan, dirState))
       ? { member, renewedBy: 'other-tool', next: otherWay }
       : { member, renewedBy: folder === undefined ? 'administrator' : 'upkeep', next: ownWay };
   // A single member often has the default peer URL, without TLS.
@@ -74,9 +74,9 @@ export async function observeForeignMember(
 }
 
 /** The copies of the API server's certificate, as recorded when they were delivered. */
-export async function observeControlPlane({ plan, dir }: Workspace): Promise<Observation[]> {
+export async function observeControlPlane({ plan, dirState }: Workspace): Promise<Observation[]> {
   const commands = `${command('cert renew')} && ${command('kubeadm')}`;
-  return (await controlPlaneCopiesInUse(plan, dir)).map(([host, copy]) => ({
+  return (await controlPlaneCopiesInUse(plan, dirState)).map(([host, copy]) => ({
     kind: 'control-plane',
     certificate: { serial: copy.serial, ...parseValidity(copy) },
     ...(host === manualCopyHost

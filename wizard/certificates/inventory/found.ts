@@ -73,13 +73,13 @@ export async function observeFound(
  * @param known - the entries of DIR, which has a copy of the administrator's certificate
  */
 export async function observeUnrecorded(
-  { plan, dir, now }: Workspace,
+  { plan, dir, dirState, now }: Workspace,
   known: readonly InventoryEntry[],
 ): Promise<Observation[]> {
   const cas = await readCertificates(join(dir, (await adminFiles(dir)).ca)).catch(() => []);
   const serials = new Set(known.map(({ certificate }) => certificate?.serial));
   const observed: Observation[] = [];
-  for (const { certificate, profile, path } of await findExistingCertificates(plan, dir, cas)) {
+  for (const { certificate, profile, path } of await findExistingCertificates(plan, dirState, cas)) {
     const { serial, commonName, notAfter } = certificate;
     // Members' certificates are observed at their ports. One that expired long ago has no client.
     if (profile === 'server' || serials.has(serial) || +notAfter + noticeMs < +now()) continue;

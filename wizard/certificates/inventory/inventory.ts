@@ -27,9 +27,9 @@ async function observeLive(
   files: readonly InventoryEntry[],
   mayAsk: boolean,
 ): Promise<readonly Observation[]> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const { driver } = workspace.runtime;
-  const foreign = await driver.foreignMembers(dir);
+  const foreign = await driver.foreignMembers(dirState);
   const stopped = await stoppedMembers(workspace);
   const others = plan.members.filter(({ name }) => foreign.includes(name));
   const own = plan.members.filter(({ name }) => !foreign.includes(name) && !stopped.includes(name));
@@ -55,9 +55,9 @@ export async function collectInventory(
   workspace: Workspace,
   { managed, only, mayAsk = false }: InventoryOptions = {},
 ): Promise<readonly InventoryEntry[]> {
-  const { plan, dir, now, signal, runtime } = workspace;
+  const { plan, dir, dirState, now, signal, runtime } = workspace;
   const toEntries = (found: readonly Observation[]) => found.map((each) => toEntry(each, now()));
-  const lacksCa = await needsCaImport(plan, dir);
+  const lacksCa = await needsCaImport(plan, dirState);
   const cas = toEntries(await observeCas(workspace));
   const files = [
     ...cas,
@@ -69,7 +69,7 @@ export async function collectInventory(
   const observeOthers = lacksCa ? observeUnrecorded : observeLedger;
   const recorded = only === 'live' ? [] : await observeOthers(workspace, files);
   signal.throwIfAborted();
-  const foreign = await runtime.driver.foreignMembers(dir);
+  const foreign = await runtime.driver.foreignMembers(dirState);
   return [
     // Members that Quorate has not taken over do not use their files in DIR.
     ...files.filter(({ member }) => member === undefined || !foreign.includes(member.name)),

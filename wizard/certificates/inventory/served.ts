@@ -89,9 +89,9 @@ export async function observeOwnMembers(
   members: readonly Member[],
   files: readonly InventoryEntry[],
 ): Promise<readonly Observation[]> {
-  const { dir } = workspace;
+  const { dir, dirState } = workspace;
   const { driver, texts } = workspace.runtime;
-  const manager = await driver.manager(dir);
+  const manager = await driver.manager(dirState);
   const servers = members.flatMap((member) => {
     const next =
       manager === 'ssh' ? command('deploy --certificates') : (texts.deliver(dir, member) ?? command('doctor'));

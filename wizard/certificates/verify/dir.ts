@@ -19,10 +19,10 @@ export async function verifyDir(
   register: LedgerLookup | undefined,
   options: VerifyOptions,
 ): Promise<VerificationResult[]> {
-  const { dir } = options;
+  const { dir, dirState } = options;
   const authority = authorityPaths(dir);
   const { verified, list } = await verifyCrls(authority.lists, authority.certificate, options);
-  const subjects = [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))];
+  const subjects = [...(await plannedVerifyTargets(plan, dirState)), ...(await issuedVerifyTargets(dir))];
   const skipped = await unreadableIssuedFolders(dir);
   if (list === undefined)
     skipped.push({ where: dir, check: 'comparison with the revocation list', why: 'no valid list' });

@@ -14,7 +14,7 @@ import { type VerificationResult, verifyCrls } from './verify.ts';
 
 // Verifies the certificates that servers present.
 
-interface ServedOptions extends Pick<Session, 'dir' | 'now' | 'signal'> {
+interface ServedOptions extends Pick<Session, 'dir' | 'dirState' | 'now' | 'signal'> {
   readonly plan: Plan | undefined;
   readonly register: LedgerLookup | undefined;
   /** CA certificate and revocation list; by default those of DIR. */
@@ -32,13 +32,13 @@ export async function verifyServedCertificates(
   endpoints: readonly Endpoint[],
   options: ServedOptions,
 ): Promise<VerificationResult[]> {
-  const { register, dir, ca, crl, now, signal } = options;
+  const { register, dir, dirState, ca, crl, now, signal } = options;
   const authority = authorityPaths(dir);
   const caPath = ca ?? (await trustBundlePath(dir));
   const lists = crl === undefined ? (ca === undefined ? authority.lists : []) : [crl];
   const [trusted, { list }] = await Promise.all([
     readCertificates(caPath),
-    verifyCrls(lists, ca ?? authority.certificate, { dir, now: now() }),
+    verifyCrls(lists, ca ?? authority.certificate, { dir, dirState, now: now() }),
   ]);
   const targets = await mapConcurrent(endpoints, (endpoint) => targetOf(endpoint, options));
   return mapConcurrent(targets, async (target) => {
@@ -93,9 +93,9 @@ function isOf(member: Member, { host, port }: Endpoint): 'server' | 'peer' | und
 /** Finds the member at an endpoint and the certificate that it should present. */
 async function targetOf(
   endpoint: Endpoint,
-  { plan, dir, credentials }: Omit<ServedOptions, 'now' | 'signal' | 'register'>,
+  { plan, dirState, credentials }: Omit<ServedOptions, 'now' | 'signal' | 'register'>,
 ): Promise<TlsProbeTarget> {
-  const subjects = plan === undefined ? [] : await plannedVerifyTargets(plan, dir);
+  const subjects = plan === undefined ? [] : await plannedVerifyTargets(plan, dirState);
   const root = await credentialsOf(subjects.find(({ use }) => use === 'client'));
   // Members accept a member's certificate from its own addresses only.
   const hasAddress = plan?.cluster.run === 'local';

@@ -12,6 +12,7 @@ import {
 } from '#pki';
 import { memberAltNames } from '../../artifacts/members.ts';
 import { withoutWithheldKits } from '../../artifacts/withheld-kits.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { pkiFolder } from '../../dir/layout.ts';
 import { trustBundlePath } from '../../dir/rotation-stage.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -36,8 +37,8 @@ export interface VerifyTarget extends CertificateExpectations {
 const markDomain = peerName.slice(peerName.indexOf('.') + 1);
 
 /** The certificates of members and users in the plan. */
-export const plannedVerifyTargets = async (plan: Plan, dir: string): Promise<VerifyTarget[]> =>
-  plannedCertificates(await withoutWithheldKits(plan, dir), dir).map(({ name, ...planned }) => {
+export const plannedVerifyTargets = async (plan: Plan, dirState: DirState): Promise<VerifyTarget[]> =>
+  plannedCertificates(await withoutWithheldKits(plan, dirState), dirState.dir).map(({ name, ...planned }) => {
     const { use, commonName } = planned;
     const member = plan.members.find((each) => use !== 'client' && each.name === commonName);
     return {
@@ -98,8 +99,8 @@ export function authorityPaths(dir: string) {
 }
 
 /** The copies of the CA certificate. */
-export const trustBundlePaths = async (plan: Plan, dir: string): Promise<string[]> => [
-  ...new Set(plannedCertificates(await withoutWithheldKits(plan, dir), dir).map(({ ca }) => ca)),
+export const trustBundlePaths = async (plan: Plan, dirState: DirState): Promise<string[]> => [
+  ...new Set(plannedCertificates(await withoutWithheldKits(plan, dirState), dirState.dir).map(({ ca }) => ca)),
 ];
 
 // Finds the certificates and revocation lists in the paths given on the command line.

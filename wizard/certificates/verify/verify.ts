@@ -12,6 +12,7 @@ import {
   rootOf,
 } from '#pki';
 import { readChains } from '../../dir/authority-history.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { membersFolder, pkiFolder } from '../../dir/layout.ts';
 import { anchorOf, caFileForClients, readMemberTrust } from '../../dir/trusted-cas.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -33,6 +34,7 @@ export interface VerificationResult {
 
 export interface VerifyOptions {
   readonly dir: string;
+  readonly dirState: DirState;
   readonly now: Date;
 }
 
@@ -105,13 +107,13 @@ export async function verifyCrls(
 }
 
 /** Finds copies of the CA certificates that are incomplete. */
-export async function verifyTrustBundles(plan: Plan, { dir }: VerifyOptions): Promise<VerificationResult[]> {
+export async function verifyTrustBundles(plan: Plan, { dir, dirState }: VerifyOptions): Promise<VerificationResult[]> {
   const [chain] = await readChains(dir, [pkiFolder]);
   if (chain === undefined) return [];
   // Clients trust the root, and members the cluster's own CA.
   const ofMembers = anchorOf(chain, await readMemberTrust(plan, dir));
   const expectedIn = (path: string) => (path.startsWith(join(dir, membersFolder, '/')) ? ofMembers : rootOf(chain));
-  const copies = await mapConcurrent(await trustBundlePaths(plan, dir), async (path) => ({
+  const copies = await mapConcurrent(await trustBundlePaths(plan, dirState), async (path) => ({
     path,
     held: await readCertificates(path).catch(() => undefined),
   }));

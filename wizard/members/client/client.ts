@@ -3,6 +3,7 @@ import { ChannelPool, type ClientTls, ClusterError, connectionFailuresOf, EtcdCl
 import { type ClientFiles, readClientFiles } from '#pki';
 import { type AdminFiles, adminFiles, usesAdoptedFiles } from '../../dir/admin-files.ts';
 import { readAdminLogin } from '../../dir/admin-login.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles } from '../../dir/layout.ts';
 import { ownerHint } from '../../dir/ownership.ts';
 import { readPassword } from '../../dir/passwords.ts';
@@ -25,9 +26,10 @@ function readTls(dir: string, files: AdminFiles): Promise<ClientFiles> {
  */
 export const readAdminTls = async (dir: string): Promise<ClientFiles> => readTls(dir, await adminFiles(dir));
 
-async function loginOf(user: string, dir: string) {
+async function loginOf(user: string, dirState: DirState) {
+  const { dir } = dirState;
   if (user === rootUserAndRole) {
-    const login = await readAdminLogin(dir);
+    const login = await readAdminLogin(dirState);
     return login && { ...login, outranksCertificate: await usesAdoptedFiles(dir) };
   }
   const password = await readPassword(join(dir, kitFiles(user).password));
@@ -49,9 +51,10 @@ export interface LoadedKit {
  * The kit's password is used if its certificate does not sign in.
  * @throws {@link PkiError}
  */
-export async function loadKit(user: string, dir: string): Promise<LoadedKit> {
+export async function loadKit(user: string, dirState: DirState): Promise<LoadedKit> {
+  const { dir } = dirState;
   const tls = user === rootUserAndRole ? await readAdminTls(dir) : await readTls(dir, kitFiles(user));
-  const login = await loginOf(user, dir);
+  const login = await loginOf(user, dirState);
   return {
     tls,
     async connect(members, choice) {
@@ -66,8 +69,8 @@ export async function loadKit(user: string, dir: string): Promise<LoadedKit> {
  * Connects to the plan's cluster with a user's client kit in DIR.
  * @throws {@link PkiError}
  */
-export const connectAs = async (user: string, plan: Plan, dir: string): Promise<EtcdClient> =>
-  (await loadKit(user, dir)).connect(plan.members);
+export const connectAs = async (user: string, plan: Plan, dirState: DirState): Promise<EtcdClient> =>
+  (await loadKit(user, dirState)).connect(plan.members);
 
 /** Creates a client that uses the running command's transport: its tunnels, and its open connections. */
 export async function connectToMembers(
@@ -95,9 +98,10 @@ export async function connectToMembers(
  * Connects to the plan's cluster with root's certificate.
  * @throws {@link WizardError} `files-refused` when root's client kit is missing or incomplete
  */
-export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient> {
-  return connectAs(rootUserAndRole, plan, dir).catch(async (cause: Error) => {
-    const hint = (await ownerHint(dir)) ?? `${command('apply')} creates missing files; move unreadable ones away first`;
+export async function connectAsRoot(plan: Plan, dirState: DirState): Promise<EtcdClient> {
+  return connectAs(rootUserAndRole, plan, dirState).catch(async (cause: Error) => {
+    const hint =
+      (await ownerHint(dirState.dir)) ?? `${command('apply')} creates missing files; move unreadable ones away first`;
     throw new WizardError('files-refused', `root's client kit can't be used: ${cause.message}`, { cause, hint });
   });
 }
@@ -108,10 +112,10 @@ export async function connectAsRoot(plan: Plan, dir: string): Promise<EtcdClient
  */
 export async function withRootClient<Result>(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   work: (client: EtcdClient) => Promise<Result>,
 ): Promise<Result> {
-  const client = await connectAsRoot(plan, dir);
+  const client = await connectAsRoot(plan, dirState);
   return work(client).finally(() => client.close());
 }
 

@@ -39,7 +39,7 @@ export interface RespondingMember extends EndpointStatus {
 
 export type MemberResponse = RespondingMember | (FailedRequest & { readonly member: Member });
 
-export interface SurveySite extends Pick<Session, 'dir' | 'signal'> {
+export interface SurveySite extends Pick<Session, 'dir' | 'dirState' | 'signal'> {
   readonly plan: Plan;
 }
 
@@ -113,12 +113,12 @@ export async function respondingMembers(
  * @throws {@link WizardError} `files-refused` if root's kit can't be used.
  */
 export function surveyMember(
-  { plan, dir, signal }: SurveySite,
+  { plan, dirState, signal }: SurveySite,
   member: Member,
   { list: kind, timeoutMs = surveyTimeoutMs }: SurveyOptions = {},
 ): Promise<MemberResponse> {
   const call = { signal, timeoutMs };
-  return withRootClient({ ...plan, members: [member] }, dir, async (client) => {
+  return withRootClient({ ...plan, members: [member] }, dirState, async (client) => {
     const response = await requestStatus(client, clientUrl(member), call);
     if (!hasResponded(response)) return { member, ...response };
     const { learner, leader } = response.status;

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { EtcdClient } from '#cluster';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { connectAsRoot } from './client.ts';
@@ -8,6 +9,7 @@ import { retryUntil } from './membership.ts';
 export interface VerifyOptions {
   /** Absolute. */
   readonly dir: string;
+  readonly dirState: DirState;
   readonly signal: AbortSignal;
   readonly progress: (text: string) => void;
 }
@@ -19,7 +21,7 @@ export interface VerifyOptions {
  * @throws {@link ClusterError} why the cluster refuses it
  */
 export async function verifyWrites(plan: Plan, options: VerifyOptions): Promise<void> {
-  const client = await connectAsRoot(plan, options.dir);
+  const client = await connectAsRoot(plan, options.dirState);
   const key = `quorate/deploy/${randomUUID()}`;
   const isThere = async (): Promise<boolean> => (await textAt(client, key, options.signal)) === key;
   try {

@@ -22,9 +22,9 @@ export async function requireReadableData(engine: Engine, folder: string, versio
  * @param folder - one member's copy
  */
 export async function recordRestoredData(
-  { dir, now, engine }: Pick<Session, 'dir' | 'now'> & { readonly engine: Engine },
+  { dirState, now, engine }: Pick<Session, 'dirState' | 'now'> & { readonly engine: Engine },
   folder: string,
 ): Promise<void> {
-  await recordRestoredCluster(dir, (await engine.clusterId(folder)) ?? '', now());
-  await recordRevisionSettled(dir);
+  await recordRestoredCluster(dirState, (await engine.clusterId(folder)) ?? '', now());
+  await recordRevisionSettled(dirState);
 }

@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { listFolder } from '#pki';
 import { readRecord } from '../../dir/applied-plan.ts';
 import { type CopyLineage, copyId } from '../../dir/copy-lineage.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { generatedPaths } from '../../dir/gitignore.ts';
 import * as layout from '../../dir/layout.ts';
 import { StateSection } from '../../dir/state.ts';
@@ -46,8 +47,10 @@ export type LastDirCopy = z.infer<typeof lastDirCopySchema>;
  */
 export const lastDirCopySection = new StateSection('dirCopy', lastDirCopySchema);
 
-export async function readLastDirCopy(dir: string): Promise<(CopyLineage & { readonly digest: string }) | undefined> {
-  const last = await lastDirCopySection.read(dir);
+export async function readLastDirCopy(
+  dirState: DirState,
+): Promise<(CopyLineage & { readonly digest: string }) | undefined> {
+  const last = await lastDirCopySection.read(dirState);
   return last === undefined || last.digest === '' ? last : { ...last, id: copyId(last.sequence, last.digest) };
 }
 
@@ -98,14 +101,14 @@ export async function digestOf(entries: readonly TarEntry[]): Promise<string> {
  * Returns the administrators who may open copies of DIR and backups. Without a record, the plan may have a key that
  * awaits review, so only the recipients of the last copy count.
  */
-export async function confirmedAdmins({ admins = [] }: Plan, dir: string): Promise<NonNullable<Plan['admins']>> {
-  if (admins.length === 0 || (await readRecord(dir)).state === 'present') return admins;
-  const last = await lastDirCopySection.read(dir);
+export async function confirmedAdmins({ admins = [] }: Plan, dirState: DirState): Promise<NonNullable<Plan['admins']>> {
+  if (admins.length === 0 || (await readRecord(dirState)).state === 'present') return admins;
+  const last = await lastDirCopySection.read(dirState);
   return admins.filter(({ key }) => last !== undefined && (last.recipients?.includes(key) ?? true));
 }
 
 /** If no key is confirmed, the plan's keys stay, because backups without a recipient are not encrypted. */
-export async function withConfirmedAdmins(plan: Plan, dir: string): Promise<Plan> {
-  const admins = await confirmedAdmins(plan, dir);
+export async function withConfirmedAdmins(plan: Plan, dirState: DirState): Promise<Plan> {
+  const admins = await confirmedAdmins(plan, dirState);
   return admins.length === 0 ? plan : { ...plan, admins };
 }

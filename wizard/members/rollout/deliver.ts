@@ -37,8 +37,8 @@ export async function deliverChanges(
   allowed: readonly ChangeScope[],
   release: ReleaseOptions = {},
 ): Promise<PlannedRollout | undefined> {
-  const { plan, dir, runtime } = workspace;
-  if ((await runtime.driver.manager(dir)) === 'user') return undefined;
+  const { plan, dirState, runtime } = workspace;
+  if ((await runtime.driver.manager(dirState)) === 'user') return undefined;
   const scopes = new Set(allowed);
   const rollout = await rollOut(workspace, { members: plan.members, scopes, release });
   const lacking = (await pendingUploads(workspace))

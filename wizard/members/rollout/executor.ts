@@ -110,12 +110,12 @@ export class RolloutExecutor {
   }
 
   #withClient<Result>(work: Parameters<typeof withRootClient<Result>>[2]): Promise<Result> {
-    const { plan, dir } = this.#workspace;
+    const { plan, dirState } = this.#workspace;
     // Members that served come first, so that a host that is down costs no timeout.
     const members = [...this.#addresses.values()].sort(
       (a, b) => Number(this.#serving.has(b.name)) - Number(this.#serving.has(a.name)),
     );
-    return withRootClient({ ...plan, members }, dir, work);
+    return withRootClient({ ...plan, members }, dirState, work);
   }
 
   async #runPhase(phase: readonly RolloutStep[]): Promise<void> {
@@ -197,9 +197,9 @@ export class RolloutExecutor {
   }
 
   #waitUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
-    const { plan, dir } = this.#workspace;
+    const { plan, dirState } = this.#workspace;
     const members = [...this.#addresses.values()];
-    return withAdvancingLog({ ...plan, members }, dir, () => this.#pollUntilHealthy(names, signal));
+    return withAdvancingLog({ ...plan, members }, dirState, () => this.#pollUntilHealthy(names, signal));
   }
 
   async #pollUntilHealthy(names: readonly string[], signal: AbortSignal): Promise<void> {
@@ -237,8 +237,8 @@ export class RolloutExecutor {
   }
 
   async #verifyRestored(names: readonly string[]): Promise<void> {
-    const { dir, signal } = this.#workspace;
-    const revision = (await readRestoreRecord(dir))?.restoredRevision ?? 0;
+    const { dirState, signal } = this.#workspace;
+    const revision = (await readRestoreRecord(dirState))?.restoredRevision ?? 0;
     await this.#withClient((client) =>
       verifyRestoredRevision(
         client,

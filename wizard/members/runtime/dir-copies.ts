@@ -11,6 +11,7 @@ import {
   signDirCopy,
   signingKeyFingerprint,
 } from '../../dir/dir-copy.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
@@ -36,10 +37,10 @@ export async function readOwnHeaders(dir: string, hosts: CopyStore | undefined):
 }
 
 export async function findNewerCopy(
-  dir: string,
+  dirState: DirState,
   headers: Iterable<DirCopyHeader | undefined>,
 ): Promise<DirCopyHeader | undefined> {
-  const last = await readLastDirCopy(dir);
+  const last = await readLastDirCopy(dirState);
   if (last === undefined || last.digest === '') return undefined;
   return [...headers].find((header) => header !== undefined && isSupersededBy(last, header));
 }
@@ -54,9 +55,9 @@ export interface CopyDraft {
 }
 
 /** Describes the copy of DIR's present contents. That is its last copy, unless DIR has changed since. */
-export async function draftCopy(dir: string, headers: Headers): Promise<CopyDraft> {
-  const last = await readLastDirCopy(dir);
-  const digest = await digestOfDir(dir);
+export async function draftCopy(dirState: DirState, headers: Headers): Promise<CopyDraft> {
+  const last = await readLastDirCopy(dirState);
+  const digest = await digestOfDir(dirState.dir);
   const known = Math.max(last?.sequence ?? 0, ...[...headers.values()].map((header) => header?.sequence ?? 0));
   const sequence = digest === last?.digest ? last.sequence : known + 1;
   const id = copyId(sequence, digest);
@@ -73,7 +74,7 @@ export async function draftCopy(dir: string, headers: Headers): Promise<CopyDraf
 
 /** Records a draft as DIR's last copy, and returns that copy, encrypted and signed. The caller must hold DIR's lock. */
 export async function createCopy(
-  { dir, now }: Pick<Session, 'dir' | 'now'>,
+  { dir, dirState, now }: Pick<Session, 'dir' | 'dirState' | 'now'>,
   plan: Plan,
   { sequence, digest, id, ancestors }: CopyDraft,
   recipients: string[],
@@ -81,7 +82,7 @@ export async function createCopy(
   const { encryptStream } = await import('../packaging/age.ts');
   const key = await ensureSigningKey(dir, plan.pki.keyType);
   // Write the record first, so that the copy contains it and no host is ever ahead of DIR.
-  await lastDirCopySection.write(dir, { sequence, digest, ancestors, recipients });
+  await lastDirCopySection.write(dirState, { sequence, digest, ancestors, recipients });
   const ciphertext = await buffer(encryptStream(streamCompressedTar(await sharedEntries(dir)), recipients));
   const header = { cluster: plan.cluster.name, sequence, id, ancestors, by: copyAuthor(), at: now().toISOString() };
   return signDirCopy(header, ciphertext, key);
@@ -98,20 +99,20 @@ export async function createCopy(
  * @throws {@link WizardError} `host-failed` if the hosts respond, but none accepts the copy.
  */
 export async function storeCopyAhead(
-  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  { dir, dirState, signal }: Pick<Session, 'dir' | 'dirState' | 'signal'>,
   hosts: CopyStore,
 ): Promise<void> {
   if ((await signingKeyFingerprint(dir)) === undefined) return;
-  const plan = await readAppliedPlan(dir);
+  const plan = await readAppliedPlan(dirState);
   if (plan === undefined) return;
   const recipients = plan.admins?.map(({ key }) => key) ?? [];
   if (recipients.length === 0) return;
   await withLock(dir, { signal }, async () => {
     const headers = await readOwnHeaders(dir, hosts);
-    if ((await findNewerCopy(dir, headers.values())) !== undefined) return;
-    const draft = await draftCopy(dir, headers);
+    if ((await findNewerCopy(dirState, headers.values())) !== undefined) return;
+    const draft = await draftCopy(dirState, headers);
     if (draft.lacking.length === 0) return;
-    const copy = await createCopy({ dir, now: () => new Date() }, plan, draft, recipients);
+    const copy = await createCopy({ dir, dirState, now: () => new Date() }, plan, draft, recipients);
     const { stored, failures } = await hosts.storeCopy(copy, draft.lacking);
     const [cause] = failures;
     if (cause === undefined || stored.length > 0 || draft.lacking.length < headers.size) return;

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { type AccessDeclaration, formatHexId } from '#cluster';
 import { privateMode, replaceFile } from '#pki';
+import type { DirState } from '../../dir/dir-state.ts';
 import { isRunRecorded } from '../../dir/has-run.ts';
 import { installerNoticeFile, kitFiles, memberFiles, memberFolder } from '../../dir/layout.ts';
 import { hashPassword, readPassword } from '../../dir/passwords.ts';
@@ -21,6 +22,7 @@ import { privateEntries, streamCompressedTar } from '../packaging/tar.ts';
 interface Site {
   readonly plan: Plan;
   readonly dir: string;
+  readonly dirState: DirState;
   readonly now: () => Date;
 }
 
@@ -83,14 +85,14 @@ export interface PackedFirstData {
  * from the contents: members with the same users form one cluster, and a member with other users can't be part of it.
  */
 export function firstDataPacker(site: Site): (member: Member) => Promise<PackedFirstData> {
-  const { plan, dir } = site;
+  const { plan, dir, dirState } = site;
   const derive = async () => {
     // Keyed, because every client sees the cluster ID, and could otherwise test guessed passwords against it.
     const secret = await readFile(join(dir, memberFolder(plan.members[0]?.name ?? ''), memberFiles.peerKey));
     const digest = (text: string): Buffer => createHmac('sha256', secret).update(text).digest();
     const access = await firstAccess(site, (user) => digest(`salt of ${user}`));
     // Data from after the first start must never fit that cluster, even if the host can't ask its peers.
-    return { access, mark: digest(JSON.stringify([access, await isRunRecorded(dir)])).toString('hex') };
+    return { access, mark: digest(JSON.stringify([access, await isRunRecorded(dirState)])).toString('hex') };
   };
   let derived: ReturnType<typeof derive> | undefined;
   return async (member) => {

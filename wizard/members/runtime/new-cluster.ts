@@ -14,15 +14,15 @@ import { fixedLocalEtcd, refuseFlawedEtcd } from '../engine/flawed-etcd.ts';
 import { wasMember } from './local/known-members.ts';
 import { dataState } from './local/member-data.ts';
 
-type Site = Pick<Session, 'dir' | 'confirmRisk'> & { readonly plan: Plan };
+type Site = Pick<Session, 'dir' | 'dirState' | 'confirmRisk'> & { readonly plan: Plan };
 
 /** A cluster that has lost its data is not new, so nothing here stops its restore. One that changes its engine is. */
-async function isNewLocalCluster({ plan, dir }: Site): Promise<boolean> {
-  const applied = await readAppliedPlan(dir);
+async function isNewLocalCluster({ plan, dir, dirState }: Site): Promise<boolean> {
+  const applied = await readAppliedPlan(dirState);
   if (applied !== undefined && applied.cluster.engine !== plan.cluster.engine) return true;
   for (const member of plan.members)
-    if ((await dataState(plan, dir, member)) === 'there' || (await wasMember(dir, member.name))) return false;
-  return !(await isAdopted(dir));
+    if ((await dataState(plan, dir, member)) === 'there' || (await wasMember(dirState, member.name))) return false;
+  return !(await isAdopted(dirState));
 }
 
 /**
@@ -36,10 +36,10 @@ export async function checkNewLocalCluster(site: Site, startsAnew = false): Prom
 }
 
 /** Quorate may never see the pods start, so a cluster is new until its files have been written. */
-async function arePodsNew({ plan, dir }: Site): Promise<boolean> {
-  const applied = await readAppliedPlan(dir);
+async function arePodsNew({ plan, dir, dirState }: Site): Promise<boolean> {
+  const applied = await readAppliedPlan(dirState);
   if (applied !== undefined) return applied.cluster.engine !== plan.cluster.engine;
-  return !(await pathExists(join(dir, membersFolder))) && !(await isAdopted(dir));
+  return !(await pathExists(join(dir, membersFolder))) && !(await isAdopted(dirState));
 }
 
 /** A plan that names no version selects an old image, for the sake of existing clusters. */

@@ -7,8 +7,8 @@ import type { GuardOptions } from './runtime.ts';
 import { hostLayoutFor } from './runtimes.ts';
 
 /** Hosts that were set up by scripts or by hand may have no SSH, so only a deployment tries those. */
-const mayLogIn = async (plan: Plan, { dir, hosts }: GuardOptions): Promise<boolean> =>
-  hosts === 'deploy' || (hosts !== 'none' && !isFilesOnly(plan) && (await isDeployed(dir)));
+const mayLogIn = async (plan: Plan, { dirState, hosts }: GuardOptions): Promise<boolean> =>
+  hosts === 'deploy' || (hosts !== 'none' && !isFilesOnly(plan) && (await isDeployed(dirState)));
 
 /**
  * Runs a command that can change the cluster, unless DIR is an outdated copy.

@@ -1,5 +1,6 @@
 import type { Variables } from '#templates';
 import type { DirCopyHeader } from '../../dir/dir-copy.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Session } from '../../dir/session.ts';
 import type { Member, Plan } from '../../plan/plan.ts';
 import type { NextStep } from '../../util/errors/hints.ts';
@@ -34,7 +35,7 @@ export interface PendingChange {
   readonly isFetched?: true;
 }
 
-export interface GuardOptions extends Pick<Session, 'dir' | 'signal' | 'isUrgent'> {
+export interface GuardOptions extends Pick<Session, 'dir' | 'dirState' | 'signal' | 'isUrgent'> {
   /**
    * How the command uses the hosts. With `check`, they are checked for a newer copy of DIR first, and record DIR's
    * generation afterwards. With `read`, they are only checked. With `deploy`, the command itself deploys over SSH. With
@@ -143,11 +144,11 @@ export type Manager = 'local' | 'ssh' | 'adopted-local' | 'user';
 
 /** What every run mode can say about its members. */
 interface Members {
-  manager(dir: string): Promise<Manager>;
+  manager(dirState: DirState): Promise<Manager>;
   /** The members of the plan that DIR knows to have run. */
-  startedMembers(dir: string): Promise<readonly string[]>;
+  startedMembers(dirState: DirState): Promise<readonly string[]>;
   /** The adopted members that have not been taken over yet. */
-  foreignMembers(dir: string): Promise<readonly string[]>;
+  foreignMembers(dirState: DirState): Promise<readonly string[]>;
 }
 
 /** Members that Quorate can start. */
@@ -158,7 +159,7 @@ interface StartableMembers extends Members {
    */
   prepareMember(session: Session, member: Member, release: ReleaseOptions): Promise<void>;
   /** Forgets that members of these names have run, before the names are used again. */
-  forgetMembers(dir: string, names: readonly string[]): Promise<void>;
+  forgetMembers(dirState: DirState, names: readonly string[]): Promise<void>;
   /** The last lines of a member's log. */
   readLog(session: Session, member: Member, lines: number): Promise<string>;
   /** Reads which etcd these members start with next. Skips hosts whose login would prompt. */
@@ -177,7 +178,7 @@ export interface LocalData {
   /**
    * Records the plan's addresses for the members, because a restored cluster uses those instead of its previous ones.
    */
-  recordAddresses(dir: string): Promise<void>;
+  recordAddresses(dirState: DirState): Promise<void>;
 }
 
 /** Processes on this machine. */
@@ -187,9 +188,9 @@ export interface LocalMembers extends StartableMembers {
   /** The members that have no process. */
   stoppedMembers(dir: string): Promise<readonly string[]>;
   /** Why a stopped member has no process, if there is no fault. */
-  stopReason(dir: string, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
+  stopReason(dirState: DirState, member: string): Promise<{ readonly ended: StopReason; readonly reason: string }>;
   /** Why these members do not respond. */
-  diagnose(dir: string, silent: readonly Member[]): Promise<readonly MemberFault[]>;
+  diagnose(dirState: DirState, silent: readonly Member[]): Promise<readonly MemberFault[]>;
   /**
    * Rejects settings that would have no effect with the installed engine.
    * @throws {@link WizardError} `plan-refused` if there is such a setting.
@@ -198,7 +199,7 @@ export interface LocalMembers extends StartableMembers {
   /** Whether a member runs with other settings than the plan's. */
   runsOtherSettings(dir: string): Promise<boolean>;
   /** Starts the process that ends grants on etcd, unless it runs, or the members' previous owner still runs them. */
-  startEndDateProcess(dir: string): Promise<void>;
+  startEndDateProcess(dirState: DirState): Promise<void>;
   /**
    * Stops a member that has left the cluster.
    * @returns The path to which its data was moved, if any.
@@ -209,11 +210,11 @@ export interface LocalMembers extends StartableMembers {
 /** Units or static pods on hosts that Quorate logs in to. */
 export interface SshMembers extends StartableMembers {
   readonly kind: 'ssh';
-  pendingChanges(dir: string): Promise<readonly PendingChange[]>;
+  pendingChanges(dirState: DirState): Promise<readonly PendingChange[]>;
   /** The `cluster.instance` that was deployed; empty for none. */
-  deployedInstance(dir: string): Promise<string | undefined>;
+  deployedInstance(dirState: DirState): Promise<string | undefined>;
   /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */
-  releases(dir: string): Promise<ReadonlyMap<string, string>>;
+  releases(dirState: DirState): Promise<ReadonlyMap<string, string>>;
   /** Finds which of these members stay down because their data is gone. Skips hosts whose login would prompt. */
   findLostData(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
   /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */
@@ -226,7 +227,7 @@ export interface SshMembers extends StartableMembers {
    * Stores a copy of a shared DIR on those hosts, if they accept it. Call it before a write to the store that depends on
    * what DIR has recorded. Rollouts store the copy themselves.
    */
-  storeCopyAhead(session: Pick<Session, 'dir' | 'signal'>): Promise<void>;
+  storeCopyAhead(session: Pick<Session, 'dir' | 'dirState' | 'signal'>): Promise<void>;
   /** Uninstalls a member that has left the cluster. Its data is kept. */
   uninstall(session: Session, member: Member): Promise<void>;
 }
@@ -246,9 +247,9 @@ export interface FilesOnlyMembers extends UnmanagedMembers, Pick<StartableMember
 export interface StatefulSetMembers extends UnmanagedMembers {
   readonly kind: 'statefulset';
   /** Fails if Kubernetes has a Secret that DIR's would wrongly replace. */
-  requireOwnSecret(dir: string): Promise<unknown>;
+  requireOwnSecret(dirState: DirState): Promise<unknown>;
   /** Packs the members' certificates in DIR into the Secret's manifest. */
-  updateSecret(dir: string): Promise<void>;
+  updateSecret(dirState: DirState): Promise<void>;
   /** Finds which of these members have a pod that is not running. */
   findPodFaults(silent: readonly Member[]): Promise<readonly MemberFault[]>;
 }
@@ -273,6 +274,7 @@ export const canStartMembers = (driver: MemberDriver): driver is LocalMembers | 
 
 interface Site {
   readonly dir: string;
+  readonly dirState: DirState;
   readonly runtime: Runtime;
 }
 
@@ -281,8 +283,8 @@ export const stoppedMembers = async ({ dir, runtime: { driver } }: Site): Promis
   driver.kind === 'local' ? driver.stoppedMembers(dir) : [];
 
 /** The changes in DIR that Quorate has yet to upload over SSH. */
-export const pendingUploads = async ({ dir, runtime: { driver } }: Site): Promise<readonly PendingChange[]> =>
-  driver.kind === 'ssh' ? driver.pendingChanges(dir) : [];
+export const pendingUploads = async ({ dirState, runtime: { driver } }: Site): Promise<readonly PendingChange[]> =>
+  driver.kind === 'ssh' ? driver.pendingChanges(dirState) : [];
 
 /** Rejects settings that would have no effect, if this machine has the engine. On hosts, a rollout checks them. */
 export async function checkSettings({ dir, runtime: { driver } }: Site): Promise<void> {

@@ -1,6 +1,7 @@
 // Selects the runtime of a plan, and refuses what its run mode can't do.
 
 import assert from 'node:assert';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Session } from '../../dir/session.ts';
 import { isFilesOnly, kubeadmOf, type Plan, type RunMode } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -86,7 +87,7 @@ export async function openRollout(
 /**
  * Whether all members are known to be stopped. They need no reload then, because they read new files when they start.
  */
-export const isStopped = async (plan: Plan, dir: string): Promise<boolean> =>
-  (await stoppedMembers({ dir, runtime: runtimeFor(plan) })).length === plan.members.length;
+export const isStopped = async (plan: Plan, dirState: DirState): Promise<boolean> =>
+  (await stoppedMembers({ dir: dirState.dir, dirState, runtime: runtimeFor(plan) })).length === plan.members.length;
 
 export { allowTunnels } from './hosts/allow-tunnels.ts';

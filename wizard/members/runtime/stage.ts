@@ -1,6 +1,7 @@
 // How far a cluster has come. Commands differ in what they do at a stage, but not in which stage they find.
 
 import { readRecord } from '../../dir/applied-plan.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { isRunRecorded } from '../../dir/has-run.ts';
 import type { Runtime } from './runtime.ts';
 import { findWrittenInstallers } from './written-installers.ts';
@@ -28,11 +29,17 @@ export type Stage = EarlyStage | 'adopted' | 'started';
  */
 export type ObservedStage = EarlyStage | 'running' | 'stopped' | 'unreachable';
 
-export async function readStage({ dir, runtime: { driver } }: { dir: string; runtime: Runtime }): Promise<Stage> {
-  if ((await driver.startedMembers(dir)).length > 0 || (await isRunRecorded(dir))) return 'started';
-  if ((await readRecord(dir)).state === 'unapplied') return 'unwritten';
-  if ((await driver.foreignMembers(dir)).length > 0) return 'adopted';
-  return (await findWrittenInstallers(dir)).length > 0 ? 'packaged' : 'written';
+export async function readStage({
+  dirState,
+  runtime: { driver },
+}: {
+  dirState: DirState;
+  runtime: Runtime;
+}): Promise<Stage> {
+  if ((await driver.startedMembers(dirState)).length > 0 || (await isRunRecorded(dirState))) return 'started';
+  if ((await readRecord(dirState)).state === 'unapplied') return 'unwritten';
+  if ((await driver.foreignMembers(dirState)).length > 0) return 'adopted';
+  return (await findWrittenInstallers(dirState)).length > 0 ? 'packaged' : 'written';
 }
 
 /** Whether no member can have run. Only then may a command skip what a member would have to do or to confirm. */

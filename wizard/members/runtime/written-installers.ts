@@ -3,6 +3,7 @@
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import * as z from 'zod';
 import { pathExists } from '#pki';
+import type { DirState } from '../../dir/dir-state.ts';
 import { StateSection } from '../../dir/state.ts';
 import { formatNames } from '../../util/format.ts';
 import { relativeToCwd } from '../../util/paths.ts';
@@ -41,11 +42,12 @@ const withAbsolutePath = (source: string | undefined): string | undefined =>
 
 /** Records an installer that was just written. One outside DIR is not recorded. */
 export async function recordInstaller(
-  dir: string,
+  dirState: DirState,
   member: string,
   path: string,
   { etcd, program, node, architecture }: InstallerRelease,
 ): Promise<void> {
+  const { dir } = dirState;
   const key = relative(dir, path);
   if (key.startsWith('..') || isAbsolute(key)) return;
   const release = {
@@ -55,13 +57,14 @@ export async function recordInstaller(
     architecture,
   };
   const record = { member, digest: digestOf(await readMemberTree(dir, member)), release };
-  await section.update(dir, (known) => ({ ...known, [key]: record }));
+  await section.update(dirState, (known) => ({ ...known, [key]: record }));
 }
 
 /** Lists the installers in DIR that still exist, without those of removed members. */
-export async function findWrittenInstallers(dir: string): Promise<readonly WrittenInstaller[]> {
+export async function findWrittenInstallers(dirState: DirState): Promise<readonly WrittenInstaller[]> {
+  const { dir } = dirState;
   const found: WrittenInstaller[] = [];
-  for (const [key, { member, digest, release }] of Object.entries((await section.read(dir)) ?? {})) {
+  for (const [key, { member, digest, release }] of Object.entries((await section.read(dirState)) ?? {})) {
     const path = join(dir, key);
     if (!(await pathExists(path))) continue;
     const files = await readMemberTree(dir, member);
@@ -77,8 +80,8 @@ export interface OutdatedInstallers {
 }
 
 /** Describes the outdated installers in DIR. If several folders have some, it describes the first folder's. */
-export async function findOutdatedInstallers(dir: string): Promise<OutdatedInstallers | undefined> {
-  const outdated = (await findWrittenInstallers(dir)).filter(({ isOutdated }) => isOutdated);
+export async function findOutdatedInstallers(dirState: DirState): Promise<OutdatedInstallers | undefined> {
+  const outdated = (await findWrittenInstallers(dirState)).filter(({ isOutdated }) => isOutdated);
   const [first] = outdated;
   if (first === undefined) return undefined;
   const names = outdated.filter(({ folder }) => folder === first.folder).map(({ member }) => member);

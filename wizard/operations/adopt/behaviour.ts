@@ -34,7 +34,7 @@ export async function tryCertificateLogin({ auth }: EtcdClient, signal: AbortSig
  * may have been restarted with --client-cert-auth since the adoption.
  */
 export async function ignoresCertificateNames(workspace: Workspace): Promise<boolean> {
-  if ((await adoptedLogin.read(workspace.dir)) === undefined) return false;
+  if ((await adoptedLogin.read(workspace.dirState)) === undefined) return false;
   const signIns = await probeMembers(workspace, [rootSignInProbe]);
   return signIns.some(isRefuted) || signIns.every(({ outcome }) => outcome === 'unverified');
 }

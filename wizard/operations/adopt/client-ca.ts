@@ -50,7 +50,7 @@ export async function requireClientCa(workspace: Workspace, ca: SuppliedCa, now:
   const rejecting = await findRejectingMembers(workspace, ca, now);
   if (rejecting === undefined) {
     if (!(await hasSignedAdminCertificate(workspace.dir, certificate)))
-      await requireAdoptedCa(workspace.dir, ca.certificates);
+      await requireAdoptedCa(workspace.dirState, ca.certificates);
     return;
   }
   if (rejecting.length === 0) return;

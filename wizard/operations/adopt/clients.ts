@@ -6,6 +6,7 @@ import { dirname, join, resolve } from 'node:path';
 import { type ClientFiles, parseCertificate } from '#pki';
 import type { UsersAndRoles } from '../../access/users-and-roles.ts';
 import { type KnownClient, recordClients, recordedClients } from '../../dir/adoption.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { usageError } from '../../util/errors/usage.ts';
 
 const maxFileBytes = 1 << 20;
@@ -122,21 +123,21 @@ export const clientRoles = ({ name }: KnownClient, live: UsersAndRoles, declared
  * Records the client whose certificate was used for the adoption. Call it before `recordClientsNear`, because only the
  * first file with each common name is kept.
  */
-export async function recordAdoptionClient(dir: string, certificate: string, key: string): Promise<void> {
+export async function recordAdoptionClient(dirState: DirState, certificate: string, key: string): Promise<void> {
   const client = await clientIn(resolve(certificate), () => true);
-  if (client !== undefined) await recordClients(dir, [{ ...client, key: resolve(key), usedForAdoption: true }]);
+  if (client !== undefined) await recordClients(dirState, [{ ...client, key: resolve(key), usedForAdoption: true }]);
 }
 
 /** Searches for client certificates near `files`, and adds them to the clients recorded in DIR. */
 export async function recordClientsNear(
-  dir: string,
+  dirState: DirState,
   files: readonly string[],
   { ca = '', cert }: ClientFiles,
 ): Promise<readonly KnownClient[]> {
   const clients = distinctClients([
-    ...(await recordedClients(dir)),
+    ...(await recordedClients(dirState)),
     ...(await discoverClientCertificates(files, issuedLike(certificatesIn(ca), cert))),
   ]);
-  await recordClients(dir, clients);
+  await recordClients(dirState, clients);
   return clients;
 }

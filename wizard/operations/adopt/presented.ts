@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { type LedgerEntry, readCertificates } from '#pki';
 import { isAdopted } from '../../dir/adoption.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { type Endpoint, tlsHandshake } from '../../members/client/handshake.ts';
 import { type Plan, peerEndpoint } from '../../plan/plan.ts';
 
@@ -61,17 +62,18 @@ async function withWildcards(entry: LedgerEntry): Promise<Candidate> {
 interface Target {
   readonly plan: Plan;
   readonly dir: string;
+  readonly dirState: DirState;
   readonly signal: AbortSignal;
 }
 
 /** Returns the certificates among `entries` that the members of an adopted cluster present. */
 export async function findMemberCertificates(
-  { plan, dir, signal }: Target,
+  { plan, dirState, signal }: Target,
   entries: readonly LedgerEntry[],
 ): Promise<readonly MemberCertificate[]> {
   // Quorate's own client certificates are not valid for a server.
   const candidates = entries.filter(({ foundAt, profile }) => foundAt !== undefined || profile !== 'client');
-  if (candidates.length === 0 || !(await isAdopted(dir))) return [];
+  if (candidates.length === 0 || !(await isAdopted(dirState))) return [];
   const ports = await observePorts(plan, signal);
   return (await Promise.all(candidates.map(withWildcards))).flatMap((entry) => matchPorts(entry, ports) ?? []);
 }

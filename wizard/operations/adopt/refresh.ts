@@ -1,6 +1,7 @@
 import { type EtcdClient, formatHexId } from '#cluster';
 import { requireSameCa } from '../../dir/adopted-ca.ts';
 import { recordAdoptedMembers } from '../../dir/adoption.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { editPlan } from '../../dir/plan-write.ts';
 import { respondingMembers } from '../../members/client/survey.ts';
@@ -44,10 +45,11 @@ const withPlannedFields = ({ members }: Plan, live: Member): Member => ({
  */
 export async function refreshAdoptedMembers(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   live: readonly Member[],
   ca: string | undefined,
 ): Promise<MemberChanges> {
+  const { dir } = dirState;
   const added = live
     .filter((member) => !isAmong(plan.members, member))
     .map((member) => withPlannedFields(plan, member));
@@ -58,9 +60,9 @@ export async function refreshAdoptedMembers(
     });
   if (ca !== undefined) await requireSameCa(dir, Buffer.from(ca), '--cacert');
   await withLock(dir, {}, async () => {
-    await editPlan({ dir }, (text) => added.reduce(withMember, removed.reduce(withoutMember, text)));
+    await editPlan({ dir, dirState }, (text) => added.reduce(withMember, removed.reduce(withoutMember, text)));
     await recordAdoptedMembers(
-      dir,
+      dirState,
       live.map(({ name }) => name),
     );
   });

@@ -71,9 +71,9 @@ const rootLoginProbe: Probe = {
 };
 
 async function verifySignIns(workspace: Workspace, clients: readonly KnownClient[]): Promise<readonly Verification[]> {
-  const { dir } = workspace;
+  const { dirState } = workspace;
   const others = clients.filter(({ name }) => name !== rootUserAndRole);
-  const root = (await adoptedLogin.read(dir)) === undefined ? rootSignInProbe : rootLoginProbe;
+  const root = (await adoptedLogin.read(dirState)) === undefined ? rootSignInProbe : rootLoginProbe;
   const signIns = await probeMembers(workspace, [root, ...others.map(existingClientProbe)]);
   return [...signIns, ...(await verifyGatewayNeedsPassword(workspace))];
 }
@@ -83,8 +83,8 @@ async function verifySignIns(workspace: Workspace, clients: readonly KnownClient
  * may have been interrupted. The exception is a cluster with another login, because the command uses root's kit.
  */
 async function sayHowToUndo(workspace: Workspace, hasEnabled: boolean): Promise<void> {
-  const { dir, report } = workspace;
-  const hasOtherLogin = (await usesAdoptedFiles(dir)) || (await adoptedLogin.read(dir)) !== undefined;
+  const { dir, dirState, report } = workspace;
+  const hasOtherLogin = (await usesAdoptedFiles(dir)) || (await adoptedLogin.read(dirState)) !== undefined;
   if (!hasEnabled && hasOtherLogin) return;
   if (!hasEnabled) report.say('auth is enabled already');
   report.say(`to undo it: ${disableAuthCommand(workspace)}`);
@@ -97,7 +97,7 @@ export interface AuthReview {
   conclude(workspace: Workspace, result: AccessResult): Promise<BootstrapResult>;
 }
 
-export function startAuthReview({ report, dir, signal }: Session, options: AuthOptions): AuthReview {
+export function startAuthReview({ report, dirState, signal }: Session, options: AuthOptions): AuthReview {
   let mayLockOut = false;
   let clients = noClients;
   let hadAccess: readonly KnownClient[] = [];
@@ -108,7 +108,7 @@ export function startAuthReview({ report, dir, signal }: Session, options: AuthO
       announce: report.say,
       async reviewAuth(client, workspace) {
         await settleAuth(client, workspace);
-        mayLockOut = (await isAdopted(dir)) && !(await client.auth.status({ signal })).enabled;
+        mayLockOut = (await isAdopted(dirState)) && !(await client.auth.status({ signal })).enabled;
         if (!mayLockOut && !options.force) await checkApiServerUser(client, workspace);
         if (mayLockOut) clients = await prepareAdoptedCluster(workspace, client, options);
         hadAccess = await selectByRead(workspace, clients.withoutRole, 'allowed');
@@ -119,7 +119,7 @@ export function startAuthReview({ report, dir, signal }: Session, options: AuthO
     async conclude(workspace, { check }) {
       if (check === undefined)
         throw new WizardError('unverified', 'auth is still disabled', { hint: [{ command: ['bootstrap', '--yes'] }] });
-      if (await isAdopted(dir)) await sayHowToUndo(workspace, mayLockOut);
+      if (await isAdopted(dirState)) await sayHowToUndo(workspace, mayLockOut);
       await reconcileUsersAndReport(workspace);
       const difference = await compare();
       reportDifference(report, difference);

@@ -49,11 +49,11 @@ export interface DeployPlanOptions extends CheckOptions {
 
 /** Checks the pending edits, if the deployment has any, and returns the users who would be removed. */
 async function checkDeployment(workspace: Workspace, options: DeployPlanOptions): Promise<readonly string[]> {
-  const { plan, dir, now, edited } = workspace;
+  const { plan, dirState, now, edited } = workspace;
   const missing = edited === undefined ? [] : await checkEdits(workspace);
   const revoke = options.keepAccess ? [] : missing;
   if (options.dryRun === true && options.onlyCertificates !== true)
-    options.onPendingFiles(await computePendingSteps(plan, dir, now(), warnsOfDamagedKits(workspace)), revoke);
+    options.onPendingFiles(await computePendingSteps(plan, dirState, now(), warnsOfDamagedKits(workspace)), revoke);
   await warnOfDropIns(workspace);
   return revoke;
 }
@@ -76,7 +76,7 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
 
 async function previewDeployment(workspace: Workspace, options: DeployPlanOptions): Promise<void> {
   options.onDeployed(await deployWithTakeover(workspace, options));
-  const isInstalled = (await workspace.runtime.driver.manager(workspace.dir)) !== 'user';
+  const isInstalled = (await workspace.runtime.driver.manager(workspace.dirState)) !== 'user';
   if (isInstalled && options.onlyCertificates !== true) await printPendingAccess(workspace);
 }
 
@@ -141,7 +141,7 @@ async function reportOnAccess(
   { keepAccess, replaceCa }: DeployPlanOptions,
   result: BootstrapResult | undefined,
 ): Promise<void> {
-  const { plan, report, dir, signal } = workspace;
+  const { plan, report, dir, dirState, signal } = workspace;
   if (result !== undefined) {
     requireNoRefutation(report, result.verifications);
     report.done('users, roles and auth are up to date');
@@ -153,7 +153,7 @@ async function reportOnAccess(
     );
   }
   await releaseHeldNames(workspace);
-  await verifyWrites(plan, { dir, signal, progress: report.progress });
+  await verifyWrites(plan, { dir, dirState, signal, progress: report.progress });
   report.done('verified: a key was written, read and deleted');
   if (replaceCa === true)
     report.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);
@@ -171,5 +171,5 @@ async function deployPortal(workspace: Workspace, deployed: readonly string[]): 
  * Whether this is an adopted cluster with auth disabled. Auth then stays disabled, because its clients may have no etcd
  * user and would be locked out.
  */
-const staysWithoutAuth = async (client: EtcdClient, { dir, signal }: Workspace): Promise<boolean> =>
-  (await adoptedMembers(dir)) !== undefined && !(await client.auth.status({ signal })).enabled;
+const staysWithoutAuth = async (client: EtcdClient, { dirState, signal }: Workspace): Promise<boolean> =>
+  (await adoptedMembers(dirState)) !== undefined && !(await client.auth.status({ signal })).enabled;

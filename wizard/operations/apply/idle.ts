@@ -19,9 +19,10 @@ export const startsFromFiles = (stage: ObservedStage): boolean => isEarly(stage)
  * Lists the access that the plan withdraws, but that may work again before an apply has reached the store: hosts start
  * their members at boot, and installers may have been run. Local members lose it before they serve clients.
  */
-export async function listWithdrawnAccess({ plan, dir, now, runtime }: Workspace): Promise<readonly Change[]> {
-  const applied = await readAppliedPlan(dir);
-  const mayStart = (await runtime.driver.manager(dir)) === 'ssh' || (await findWrittenInstallers(dir)).length > 0;
+export async function listWithdrawnAccess({ plan, dirState, now, runtime }: Workspace): Promise<readonly Change[]> {
+  const applied = await readAppliedPlan(dirState);
+  const mayStart =
+    (await runtime.driver.manager(dirState)) === 'ssh' || (await findWrittenInstallers(dirState)).length > 0;
   if (applied === undefined || !mayStart) return [];
   const users = findLosers(applied, plan, now());
   const names = users.length > 0 ? users : findNarrowedRoles(applied, plan).map((role) => `the role ${role}`);
@@ -33,7 +34,7 @@ export async function listWithdrawnAccess({ plan, dir, now, runtime }: Workspace
 
 /** Whether an edit would still be pending once DIR's files are written. */
 export async function leavesEdits(workspace: Workspace): Promise<boolean> {
-  const { state } = await readRecord(workspace.dir);
+  const { state } = await readRecord(workspace.dirState);
   if (state === 'present' && (await listPendingFields(workspace)).length === 0) return false;
   const stage = await observeStage(workspace, { inspectsHosts: true });
   return !startsFromFiles(stage) || (await listWithdrawnAccess(workspace)).length > 0;

@@ -13,11 +13,11 @@ import { uploadToControlPlane } from '../kubernetes/bundles.ts';
 import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.ts';
 import type { ListOptions } from './member-phase/phase.ts';
 
-async function listControlPlaneChanges({ plan, dir }: Workspace): Promise<Change[]> {
+async function listControlPlaneChanges({ plan, dir, dirState }: Workspace): Promise<Change[]> {
   if (plan.controlPlane === undefined) return [];
   if ((await currentControlPlaneCopy(dir)) === undefined)
     return [manualChange('files', 'controlPlane', "the API server's files do not exist yet", command('kubeadm'))];
-  const hosts = await outdatedControlPlaneHosts(plan, dir);
+  const hosts = await outdatedControlPlaneHosts(plan, dirState);
   const effect = `uploads the API server's files to ${controlPlaneFolder(plan)} on ${hosts.join(', ')}`;
   return hosts.length === 0 ? [] : [automaticChange('files', 'change', 'controlPlane', effect)];
 }
@@ -32,10 +32,10 @@ async function listTimerChanges({ plan, dir }: Workspace): Promise<Change[]> {
  * Lists a change to the administrators who can decrypt the shared copy of DIR. This phase need not apply it, because
  * the file phase records the keys, and every operation that changes DIR ends by storing a new copy.
  */
-async function listAdminChanges({ plan, dir }: Workspace): Promise<Change[]> {
+async function listAdminChanges({ plan, dirState }: Workspace): Promise<Change[]> {
   if (plan.admins === undefined) return [];
   const planned = plan.admins.map(({ key }) => key);
-  const last = await lastDirCopySection.read(dir);
+  const last = await lastDirCopySection.read(dirState);
   // A copy without recorded recipients counts as encrypted to the plan's.
   const present = last === undefined ? [] : (last.recipients ?? planned);
   const names = plan.admins.map(({ name }) => name).join(', ');
@@ -63,7 +63,7 @@ export async function listSurroundingChanges(
 
 /** Updates the upkeep timer's schedule, and uploads the API server's files to outdated control plane hosts. */
 export async function applySurroundingsPhase(workspace: Workspace): Promise<void> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);
-  await uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dir));
+  await uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dirState));
 }

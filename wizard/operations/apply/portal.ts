@@ -26,8 +26,11 @@ import { readPortalTarget, stillReaches } from '../portal/stranded-kits.ts';
 import { listAdmissionChanges } from './access-changes.ts';
 
 /** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
-async function controlsPortal({ dir, runtime }: Workspace, { member, host }: PortalSettings): Promise<boolean> {
-  if (member !== undefined) return (await runtime.driver.manager(dir)) === 'ssh';
+async function controlsPortal(
+  { dir, dirState, runtime }: Workspace,
+  { member, host }: PortalSettings,
+): Promise<boolean> {
+  if (member !== undefined) return (await runtime.driver.manager(dirState)) === 'ssh';
   return (await hadBackgroundPortal(dir)) || (await resolveHost(host)).some(isOwnHost);
 }
 

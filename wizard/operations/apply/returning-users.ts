@@ -11,8 +11,8 @@ import { inheritedRolesError, usersWithFirstKit } from '../users/reused-names.ts
  * too, but only after their kits were issued.
  */
 export async function checkReturningUsers(workspace: Workspace): Promise<void> {
-  const { plan, dir, now } = workspace;
-  const { users, removed } = await readRoster(plan, dir, now());
+  const { plan, dirState, now } = workspace;
+  const { users, removed } = await readRoster(plan, dirState, now());
   const current = new Set(users.map(({ name }) => name));
   const planned = new Set(usersOf(plan).map(({ name }) => name));
   const returning = removed.map(({ name }) => name).filter((name) => planned.has(name) && !current.has(name));
@@ -24,8 +24,8 @@ export async function checkReturningUsers(workspace: Workspace): Promise<void> {
  * which that kit would get.
  */
 export async function checkFirstKits(workspace: Workspace): Promise<void> {
-  const { plan, dir } = workspace;
-  const applied = await readAppliedPlan(dir);
+  const { plan, dirState } = workspace;
+  const applied = await readAppliedPlan(dirState);
   const added = applied === undefined ? [] : usersWithFirstKit(applied, plan.access.users);
   if (added.length === 0) return;
   const observed = await observeStore(workspace, { users: added.map(({ name }) => name), roles: [] });

@@ -114,10 +114,10 @@ function withWithdrawals(record: string, edited: string, kept: ReadonlyMap<strin
 async function applyText(edited: Workspace, text: string): Promise<void> {
   const session = { ...edited, edited: { text } };
   const workspace = openWorkspace(session, (await parseOwnPlan(session, text)).plan);
-  const { dir, signal, report } = workspace;
+  const { dirState, signal, report } = workspace;
   const { plan } = withReachableMembers(workspace, await observeLiveMembers(workspace));
   if (plan.members.length === 0) return;
-  await withRootClient(plan, dir, async (client) => {
+  await withRootClient(plan, dirState, async (client) => {
     if (!(await client.auth.status({ signal })).enabled) return;
     report.progress('withdrawing access');
     await bootstrapUsersAndRoles(client, workspace, { enablesAuth: 'never', announce: (line) => report.detail(line) });
@@ -133,8 +133,8 @@ async function applyText(edited: Workspace, text: string): Promise<void> {
  * @returns Whether there was anything to withdraw.
  */
 export async function withdrawFirst(workspace: Workspace, prepare: () => Promise<void>): Promise<boolean> {
-  const { plan, dir, edited, signal, report } = workspace;
-  const [{ text }, applied, now] = [await readRecord(dir), await readAppliedPlan(dir), workspace.now()];
+  const { plan, dirState, edited, signal, report } = workspace;
+  const [{ text }, applied, now] = [await readRecord(dirState), await readAppliedPlan(dirState), workspace.now()];
   if (edited === undefined || text === undefined || applied === undefined) return false;
   if (findLosers(applied, plan, now).length + findNarrowedRoles(applied, plan).length === 0) return false;
   await prepare();

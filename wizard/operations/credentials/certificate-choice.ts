@@ -10,6 +10,7 @@ import { resolveCertificateFiles } from '../../certificates/ca-history.ts';
 import { findCertificatesForKeys, findSameKeyCertificates, selectLedgerEntries } from '../../certificates/revoking.ts';
 import { currentAdoptedUsers } from '../../dir/adoption.ts';
 import { withDirLedgers } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { usersOf } from '../../plan/plan.ts';
@@ -38,17 +39,17 @@ export async function planRevocation(
   typed: readonly string[],
   reason: RevocationReason,
 ): Promise<PlannedRevocation> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const now = workspace.now();
   await requireCa(workspace);
-  const { issued, renewable } = await synchronizePortal(plan, dir, now);
+  const { issued, renewable } = await synchronizePortal(plan, dirState, now);
   const names = await resolveCertificateFiles(workspace, typed);
   const { entries, spared } = await withDirLedgers(workspace, (ledgers) => {
     const { chosen, spared } = choose(ledgers, names, reason, now);
     const serials = reason === 'superseded' ? [] : ofSameDevices([...issued, ...renewable], chosen, typed);
     const others = serials.flatMap((serial) => ledgers.map((each) => each.find(serial)).find(Boolean) ?? []);
     return { entries: [...chosen, ...others], spared };
-  }).catch((error: unknown) => rethrowWithPasswordHint(error, dir, typed));
+  }).catch((error: unknown) => rethrowWithPasswordHint(error, dirState, typed));
   const selection = { kind: 'certificates', entries, reason } as const;
   const valid = entries.filter((entry) => stateOf(entry, now) !== 'revoked');
   for (const presented of await findMemberCertificates(workspace, valid))
@@ -62,9 +63,9 @@ export async function planRevocation(
  * Rethrows the error. If no certificate was found for a user from before the adoption, it adds a hint about passwords,
  * because that user may have only a password.
  */
-async function rethrowWithPasswordHint(error: unknown, dir: string, typed: readonly string[]): Promise<never> {
+async function rethrowWithPasswordHint(error: unknown, dirState: DirState, typed: readonly string[]): Promise<never> {
   if (!(error instanceof WizardError) || error.code !== 'no-such-certificate') throw error;
-  const user = (await currentAdoptedUsers(dir)).find((name) => typed.includes(name));
+  const user = (await currentAdoptedUsers(dirState)).find((name) => typed.includes(name));
   if (user === undefined) throw error;
   const hint = `${error.hint}; to replace the user's password: ${command('user passwd', user)}`;
   throw new WizardError(error.code, error.message, { wanted: typed, hint, cause: error });

@@ -10,6 +10,7 @@ import {
 } from '#pki';
 import { isAdopted } from '../../dir/adoption.ts';
 import { withDirLedger, withDirLedgers } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles, pkiFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.ts';
@@ -72,8 +73,8 @@ export async function certificatesSharedWithMembers(
   workspace: Workspace,
   name: string,
 ): Promise<readonly MemberCertificate[]> {
-  const { plan, dir, now } = workspace;
-  if (!(await isAdopted(dir)) || !(await pathExists(join(dir, pkiFolder, authorityFiles.ledger)))) return [];
+  const { plan, dir, dirState, now } = workspace;
+  if (!(await isAdopted(dirState)) || !(await pathExists(join(dir, pkiFolder, authorityFiles.ledger)))) return [];
   const valid = await withDirLedgers({ dir }, (ledgers) =>
     ledgers.flatMap((ledger) => validUserCertificates(ledger, { name, plan }, now())),
   );
@@ -83,14 +84,18 @@ export async function certificatesSharedWithMembers(
 /** Valid certificates of the user that are neither in the client kit nor presented by a member. */
 export async function certificatesOutsideKit(
   user: UserInPlan,
-  dir: string,
+  dirState: DirState,
   now: Date,
   signal: AbortSignal = new AbortController().signal,
 ): Promise<readonly LedgerEntry[]> {
+  const { dir } = dirState;
   const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
   const others = valid.filter(({ serial, subject }) => subject === user.name && serial !== own.serial);
-  return withoutMemberCertificates(others, await findMemberCertificates({ plan: user.plan, dir, signal }, others));
+  return withoutMemberCertificates(
+    others,
+    await findMemberCertificates({ plan: user.plan, dir, dirState, signal }, others),
+  );
 }
 
 const maxShown = 10;

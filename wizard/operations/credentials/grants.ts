@@ -35,7 +35,7 @@ export async function beginHistory(
  */
 export async function resetInheritedPasswords(
   { auth }: EtcdClient,
-  { plan, dir, signal }: Workspace,
+  { plan, dir, dirState, signal }: Workspace,
   { users, target }: AccessUpdate,
   removed: readonly RemovedUser[],
 ): Promise<readonly string[]> {
@@ -49,7 +49,7 @@ export async function resetInheritedPasswords(
     const differences = planned?.password
       ? await findPasswordDifferences(auth, [planned], dir, signal)
       : [{ user: name, password: undefined }];
-    await updatePasswords(auth, differences, dir, signal);
+    await updatePasswords(auth, differences, dirState, signal);
     if (planned?.password && differences.length > 0) replaced.push(name);
   }
   return replaced;

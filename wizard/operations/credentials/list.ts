@@ -11,6 +11,7 @@ import type { PortalView } from '../../access/records/synchronize.ts';
 import { findOpenConnections, type OpenConnections } from '../../access/restarts/open-connections.ts';
 import { needsCaImport } from '../../artifacts/missing-ca.ts';
 import { withDirLedgers } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateOwner } from '../../plan/gateway-certificate.ts';
 import { type Plan, usersOf } from '../../plan/plan.ts';
@@ -58,8 +59,8 @@ async function listCertificates(
   names: readonly string[],
   { issued, devices }: PortalView,
 ): Promise<Credential[]> {
-  const { plan, dir, now } = workspace;
-  if (await needsCaImport(plan, dir)) return [];
+  const { plan, dir, dirState, now } = workspace;
+  if (await needsCaImport(plan, dirState)) return [];
   const active = devices.filter(({ user, state }) => names.includes(user) && ['valid', 'expired'].includes(state));
   const ids = new Set(active.map(({ id }) => id));
   const ofDevices = new Set(issued.filter((each) => ids.has(certificateDeviceId(each))).map(({ serial }) => serial));
@@ -88,15 +89,15 @@ async function listCertificates(
  * Returns the users to whom Quorate has given a password. Former users are included, because a password works as long
  * as the store has the user. The store does not reveal whether other users have a password.
  */
-export async function namesWithPassword(plan: Plan, dir: string, now: Date): Promise<ReadonlySet<string>> {
-  const { users, removed } = await readRoster(plan, dir, now);
+export async function namesWithPassword(plan: Plan, dirState: DirState, now: Date): Promise<ReadonlySet<string>> {
+  const { users, removed } = await readRoster(plan, dirState, now);
   const latest = new Map([...removed, ...users, ...usersOf(plan)].map(({ name, password }) => [name, password]));
   return new Set([...latest].flatMap(([name, password]) => (password ? name : [])));
 }
 
 async function listPasswords(workspace: Workspace, names: readonly string[]): Promise<Credential[]> {
   const { plan } = workspace;
-  const given = await namesWithPassword(plan, workspace.dir, workspace.now());
+  const given = await namesWithPassword(plan, workspace.dirState, workspace.now());
   const users = names.filter((name) => given.has(name));
   if (users.length === 0) return [];
   const observed = await observeStore(workspace, { users, roles: [] });

@@ -6,6 +6,7 @@ import { isFromAccessRequest } from '../../access/records/people.ts';
 import { predatesRemoval } from '../../access/records/revocations.ts';
 import { recordedRoster } from '../../access/records/roster.ts';
 import { type PortalView, synchronizePortal } from '../../access/records/synchronize.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { confusableSkeleton } from '../../plan/look-alikes.ts';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -68,8 +69,8 @@ export function refuseLookAlikes(plan: Plan, names: readonly string[], owners: R
  * Refuses new users in the plan whose names belong to users of the portal. Such an entry may have been added by hand,
  * or may have come back with an older plan.
  */
-export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Promise<void> {
-  const roster = await recordedRoster(dir);
+export async function refuseTakenNames(plan: Plan, dirState: DirState, now: Date): Promise<void> {
+  const roster = await recordedRoster(dirState);
   const known = new Set(roster?.users.map(({ name }) => name));
   const added = plan.access.users.filter(({ name }) => !known.has(name) && name !== rootUserAndRole);
   if (roster === undefined || added.length === 0) return;
@@ -77,7 +78,7 @@ export async function refuseTakenNames(plan: Plan, dir: string, now: Date): Prom
     ...plan,
     access: { ...plan.access, users: plan.access.users.filter(({ name }) => known.has(name)) },
   };
-  const owners = ownersOutsidePlan(before, await synchronizePortal(before, dir, now));
+  const owners = ownersOutsidePlan(before, await synchronizePortal(before, dirState, now));
   refuseLookAlikes(
     before,
     added.map(({ name }) => name),

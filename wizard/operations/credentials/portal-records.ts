@@ -8,13 +8,13 @@ import { leaveStep } from '../../util/errors/work.ts';
 
 /** Leaves a step if the journal was not read, and may have certificates of these users. */
 export async function checkPortalRecords(
-  { plan, dir, report }: Workspace,
+  { plan, dirState, report }: Workspace,
   { journalRead, history, store }: PortalView,
   names: readonly string[],
 ): Promise<void> {
   if (journalRead) return;
   // A store that was never restored would know if an invitation had been used.
-  const knowsAllDevices = store !== undefined && (await readRestoreHistory(dir)).length === 0;
+  const knowsAllDevices = store !== undefined && (await readRestoreHistory(dirState)).length === 0;
   const enrolments = ['signed-in', 'device-added', ...(knowsAllDevices ? [] : ['invited', 'approved'])];
   const hasEnrolled = history.some(({ user, kind }) => names.includes(user) && enrolments.includes(kind));
   const isJob = plan.portal?.jobs?.some(({ user }) => names.includes(user));

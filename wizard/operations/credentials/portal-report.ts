@@ -10,8 +10,8 @@ import type { Workspace } from '../../members/workspace.ts';
 import { usersOf } from '../../plan/plan.ts';
 import { tryAsRoot } from './observe.ts';
 
-async function listKits({ plan, dir, now }: Workspace): Promise<ReadonlyMap<string, KitRecord>> {
-  const adopted = new Set(await currentAdoptedUsers(dir));
+async function listKits({ plan, dir, dirState, now }: Workspace): Promise<ReadonlyMap<string, KitRecord>> {
+  const adopted = new Set(await currentAdoptedUsers(dirState));
   return withDirLedger({ dir }, (ledger) => {
     const certificationOf = certifications(ledger, now());
     const users = usersOf(plan).filter(({ key }) => key !== 'portal');
@@ -30,11 +30,11 @@ async function listKits({ plan, dir, now }: Workspace): Promise<ReadonlyMap<stri
  * the next command catches up, and `quorate portal admin` is such a command.
  */
 export async function reportToPortal(workspace: Workspace): Promise<void> {
-  const { plan, dir, now } = workspace;
-  if (!(await hasPortal(plan, dir)) || (await needsCaImport(plan, dir))) return;
+  const { plan, dir, dirState, now } = workspace;
+  if (!(await hasPortal(plan, dir)) || (await needsCaImport(plan, dirState))) return;
   await tryAsRoot(workspace, async (client) => {
     const store = await openPortalStore(client, plan, dir);
-    const subjects = (await readUnconfirmedRevocations(dir, now())).flatMap(({ subject }) => subject || []);
+    const subjects = (await readUnconfirmedRevocations(dirState, now())).flatMap(({ subject }) => subject || []);
     const unfinished = { owed: await readOwedRestarts(workspace), unconfirmed: [...new Set(subjects)] };
     if (store !== undefined) await writeDirReport(store, await listKits(workspace), unfinished);
   });

@@ -92,12 +92,12 @@ export async function reconcileUsers(
   workspace: Workspace,
   options: ReconcileOptions = {},
 ): Promise<UserReconcileResult> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   const now = workspace.now();
   const reachable = await Promise.all(plan.members.map((member) => acceptsConnections(member, connectTimeoutMs)));
   if (!reachable.includes(true)) return notReached;
-  const view = await synchronizePortal(plan, dir, now);
-  const { removed } = await readRoster(plan, dir, now);
+  const view = await synchronizePortal(plan, dirState, now);
+  const { removed } = await readRoster(plan, dirState, now);
   const failed = { ...notReached, unchecked: removed.length > 0 };
   if (view.store === undefined) return failed;
 
@@ -139,7 +139,7 @@ async function reconcileStore(
   now: Date,
   options: ReconcileOptions,
 ): Promise<AppliedUpdate | undefined> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dirState, signal } = workspace;
   const override = {
     removals: byName(await withoutReadmitted(workspace, removed, view, now)),
     groupRoles: applied && (applied.signIn ?? { roles: {} }),
@@ -153,7 +153,7 @@ async function reconcileStore(
     return outcome;
   };
   try {
-    return await withRootClient(plan, dir, (client) =>
+    return await withRootClient(plan, dirState, (client) =>
       withTimeout(timeoutMs, signal, (late) => reconcile(client, late)),
     );
   } catch (error) {

@@ -76,7 +76,7 @@ async function revokeChosen(
 ): Promise<RevocationResult> {
   await oweForCertificates(workspace, [], await withDirLedgers(workspace, (ledgers) => ledgers.flatMap(choose)));
   const revoked = await revokeInAllCas({ ...workspace, now }, choose);
-  await synchronizePortal(workspace.plan, workspace.dir, now);
+  await synchronizePortal(workspace.plan, workspace.dirState, now);
   return { ...revoked, result: [...new Set(revoked.result)] };
 }
 
@@ -100,7 +100,7 @@ export async function revokeDevice(
   reason: string | undefined,
   now: Date,
 ): Promise<RevocationResult> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   const { id, user, name: deviceName, state } = device;
   await unlockCa(workspace);
   beginWork();
@@ -111,7 +111,7 @@ export async function revokeDevice(
       now,
     );
   }
-  const view = await synchronizePortal(plan, dir, now);
+  const view = await synchronizePortal(plan, dirState, now);
   return revokeChosen(workspace, (ledger) => outlivingRemoval(ledger, view, now), now);
 }
 
@@ -121,9 +121,9 @@ async function recordRemovals(
   fromStore: boolean,
   now: Date,
 ): Promise<void> {
-  const { plan, dir } = workspace;
-  const { issued, renewable, store, history } = await synchronizePortal(plan, dir, now);
-  const roster = await readRoster(plan, dir, now);
+  const { plan, dir, dirState } = workspace;
+  const { issued, renewable, store, history } = await synchronizePortal(plan, dirState, now);
+  const roster = await readRoster(plan, dirState, now);
   const enrolments = [
     ...issued,
     ...renewable,
@@ -145,7 +145,7 @@ async function recordRemovals(
   const lastEvents = new Map(history.map(({ user, kind }) => [user, kind]));
   const gone = fromStore ? names.filter((name) => (lastEvents.get(name) ?? 'removed') !== 'removed') : [];
   await oweForCertificates(workspace, gone, []);
-  await writeRoster(dir, { ...roster, removed: [...without(roster.removed, names), ...removed] });
+  await writeRoster(dirState, { ...roster, removed: [...without(roster.removed, names), ...removed] });
   await openHistoryFile(dir).record(
     gone.map((user) => ({ kind: 'removed', user, by: currentUsername() })),
     now,
@@ -156,11 +156,11 @@ const without = <Named extends { readonly name: string }>(all: readonly Named[],
   all.filter(({ name }) => !names.includes(name));
 
 async function changeRoster(
-  { plan, dir }: Workspace,
+  { plan, dirState }: Workspace,
   now: Date,
   change: (roster: UserRoster) => UserRoster,
 ): Promise<void> {
-  await writeRoster(dir, change(await readRoster(plan, dir, now)));
+  await writeRoster(dirState, change(await readRoster(plan, dirState, now)));
 }
 
 /**
@@ -169,7 +169,7 @@ async function changeRoster(
  */
 async function keepMemberCertificates(workspace: Workspace, name: string): Promise<readonly MemberCertificate[]> {
   const kept = await certificatesSharedWithMembers(workspace, name);
-  if (kept.length > 0) await recordRemovalOfAdoptedUsers(workspace.dir, [name]);
+  if (kept.length > 0) await recordRemovalOfAdoptedUsers(workspace.dirState, [name]);
   for (const each of kept)
     workspace.report.warnOnce(
       `${describeMemberCertificate(each)}, so it is not revoked with the user ${name}; once no member uses it: ${command('cert revoke', each.serial)}`,
@@ -197,12 +197,12 @@ export function revokeUsers(
   fromStore: boolean,
   now: Date,
 ): Promise<RevokedUsers> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   return withLock(dir, {}, async () => {
     if (await hadCertificates(workspace, names, now)) await unlockCa(workspace);
     beginWork();
     await recordRemovals(workspace, names, fromStore, now);
-    const view = await synchronizePortal(plan, dir, now);
+    const view = await synchronizePortal(plan, dirState, now);
     const kept: MemberCertificate[] = [];
     for (const name of names) kept.push(...(await keepMemberCertificates(workspace, name)));
     const choose = (ledger: Ledger) => [
@@ -223,8 +223,8 @@ export function revokeUsers(
  * while an adopted cluster's CA has not been imported.
  */
 async function hadCertificates(workspace: Workspace, names: readonly string[], now: Date): Promise<boolean> {
-  const { plan, dir } = workspace;
-  if (await needsCaImport(plan, dir)) return false;
+  const { plan, dir, dirState } = workspace;
+  if (await needsCaImport(plan, dirState)) return false;
   if ((await secondTrustedCaDir(dir)) !== undefined) return true;
   return withDirLedger(workspace, (ledger) =>
     names.some((name) => certificatesIssuedTo(ledger, { name, plan }, now).length > 0),
@@ -237,7 +237,7 @@ async function hadCertificates(workspace: Workspace, names: readonly string[], n
  */
 export async function readmitUsers(workspace: Workspace, names: readonly string[], now: Date): Promise<void> {
   const isReadmitted = ({ name, fromStore }: RemovedUser): boolean => fromStore && names.includes(name);
-  if (!(await readRoster(workspace.plan, workspace.dir, now)).removed.some(isReadmitted)) return;
+  if (!(await readRoster(workspace.plan, workspace.dirState, now)).removed.some(isReadmitted)) return;
   await withLock(workspace.dir, {}, () =>
     changeRoster(workspace, now, ({ users, removed }) => ({
       users,
@@ -251,13 +251,14 @@ export async function readmitUsers(workspace: Workspace, names: readonly string[
  * revoked. The caller must hold DIR's lock.
  */
 export async function recordPlannedUsers(
-  { plan, dir }: Workspace,
+  { plan, dirState }: Workspace,
   planned: UserRoster['users'],
   now: Date,
 ): Promise<void> {
-  const roster = await readRoster(plan, dir, now);
+  const roster = await readRoster(plan, dirState, now);
   const users = [...byName([...roster.users, ...planned]).values()];
-  if (!isDeepStrictEqual((await recordedRoster(dir))?.users, users)) await writeRoster(dir, { ...roster, users });
+  if (!isDeepStrictEqual((await recordedRoster(dirState))?.users, users))
+    await writeRoster(dirState, { ...roster, users });
 }
 
 /**
@@ -285,14 +286,14 @@ export async function revokeFormerHolders(
   issuedBy: 'portal' | 'any',
   now: Date,
 ): Promise<RevokedUsers[]> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   const fresh = without(
     names.map((name) => ({ name })),
     usersOf(plan).map(({ name }) => name),
   );
   if (fresh.length === 0 || (await authorityState(join(dir, pkiFolder))).state !== 'whole') return [];
   if (issuedBy === 'any') await refuseNamesOfMembers(workspace, fresh);
-  const view = await synchronizePortal(plan, dir, now);
+  const view = await synchronizePortal(plan, dirState, now);
   const owners = ownersOutsidePlan(plan, view);
   refuseLookAlikes(plan, names, owners);
   for (const [name, owner] of owners) if (names.includes(name)) throw nameOwnedError(name, owner);
@@ -310,8 +311,12 @@ export async function revokeFormerHolders(
 }
 
 /** Members that Quorate does not update would accept the revoked certificate, so the name could not be used anyway. */
-async function refuseUndeliverableRevocation({ dir, runtime }: Workspace, name: string): Promise<void> {
-  if ((await runtime.driver.foreignMembers(dir)).length === 0 && (await runtime.driver.manager(dir)) !== 'user') return;
+async function refuseUndeliverableRevocation({ dirState, runtime }: Workspace, name: string): Promise<void> {
+  if (
+    (await runtime.driver.foreignMembers(dirState)).length === 0 &&
+    (await runtime.driver.manager(dirState)) !== 'user'
+  )
+    return;
   throw new WizardError(
     'answer-refused',
     `a valid certificate has the name ${name}, and would sign in as the new user`,

@@ -22,7 +22,7 @@ export type StoreDeletion =
  * so that the caller can finish its changes to DIR.
  */
 export async function deleteStoreUsers(workspace: Workspace, names: readonly string[]): Promise<StoreDeletion> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dirState, signal } = workspace;
   const deleteAll = async (client: EtcdClient): Promise<StoreDeletion> => {
     const known = new Set(await withTimeout(timeoutMs, signal, (late) => client.auth.userList({ signal: late })));
     const present = names.filter((name) => known.has(name));
@@ -44,7 +44,7 @@ export async function deleteStoreUsers(workspace: Workspace, names: readonly str
     return { deleted };
   };
   try {
-    return await withRootClient(plan, dir, deleteAll);
+    return await withRootClient(plan, dirState, deleteAll);
   } catch (failure) {
     if (signal.aborted || !(failure instanceof ClusterError || failure instanceof WizardError)) throw failure;
     return { failure };

@@ -21,12 +21,12 @@ function confirmAndReleaseNames(
   wanted: (revocation: UnconfirmedRevocation) => boolean,
   more: readonly Probe[] = [],
 ): Promise<readonly Verification[]> {
-  const { plan, dir, signal, now } = workspace;
-  const read = async () => plan.portal && readRemovals(plan, dir, now());
+  const { plan, dir, dirState, signal, now } = workspace;
+  const read = async () => plan.portal && readRemovals(plan, dirState, now());
   return withLock(dir, { signal }, async () => {
     const before = await read();
     const results = await confirmRevocations(workspace, wanted, more);
-    if (!isDeepStrictEqual(before, await read())) await synchronizePortal(plan, dir, now());
+    if (!isDeepStrictEqual(before, await read())) await synchronizePortal(plan, dirState, now());
     return results;
   });
 }
@@ -58,8 +58,8 @@ export const verifyAllRevocations = async (workspace: Workspace): Promise<readon
  * members have been tested. For commands that remove users without reporting verifications.
  */
 export async function releaseHeldNames(workspace: Workspace): Promise<void> {
-  const { plan, dir, now } = workspace;
+  const { plan, dirState, now } = workspace;
   if (plan.portal === undefined) return;
-  const removals = await readRemovals(plan, dir, now());
+  const removals = await readRemovals(plan, dirState, now());
   if (removals.some(({ nameState }) => nameState === 'held')) await verifyAllRevocations(workspace);
 }

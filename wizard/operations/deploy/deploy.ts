@@ -153,8 +153,8 @@ export function removeFromHosts(
   return withLock(workspace.dir, workspace, async () => {
     const isDataGone = await withSshPool(workspace, () => uninstallMembers(context, members, consent));
     if (members.length === workspace.plan.members.length) {
-      await forgetRun(workspace.dir);
-      if (isDataGone) await forgetAuth(workspace.dir);
+      await forgetRun(workspace.dirState);
+      if (isDataGone) await forgetAuth(workspace.dirState);
     }
     return isDataGone;
   });
@@ -207,8 +207,8 @@ export async function writeInstallers(
   folder: string,
   options: InstallerRelease,
 ): Promise<readonly string[]> {
-  const { plan, dir } = workspace;
-  const adopted = await adoptedMembers(dir);
+  const { plan, dir, dirState } = workspace;
+  const adopted = await adoptedMembers(dirState);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = hostLayoutFor(plan);
@@ -227,9 +227,9 @@ export async function writeInstallers(
   const upgrade = await prepareForInstallers(workspace, release?.version ?? plan.cluster.etcdVersion);
   await ensureFolder(folder);
   await requireInstallers(workspace);
-  await recordInstallersWithAuth(plan, dir);
+  await recordInstallersWithAuth(plan, dirState);
   await writeWithheldKits(workspace);
-  const lineage = await advanceLineage(plan, dir);
+  const lineage = await advanceLineage(plan, dirState);
   const packFirstData = firstDataPacker(workspace);
   const paths: string[] = [];
   for (const member of members) {
@@ -237,6 +237,7 @@ export async function writeInstallers(
     const path = await writeInstaller(member, {
       plan,
       dir,
+      dirState,
       layout,
       folder,
       release,
@@ -247,7 +248,7 @@ export async function writeInstallers(
       stage: await readStage(workspace),
       firstData: needsFirstData(plan) && member.joins !== true ? await packFirstData(member) : undefined,
     });
-    await recordInstaller(dir, member.name, path, options);
+    await recordInstaller(dirState, member.name, path, options);
     paths.push(path);
   }
   return paths;

@@ -20,7 +20,7 @@ export async function prepareForInstallers(
   workspace: Workspace,
   version: string | undefined,
 ): Promise<MinorChange | undefined> {
-  const { plan, dir, report } = workspace;
+  const { plan, dirState, report } = workspace;
   if (plan.cluster.engine !== 'etcd' || version === undefined || (await readStage(workspace)) !== 'started')
     return undefined;
   const serving = (await observeLiveMembers(workspace)).serving.map(({ member }) => member);
@@ -32,7 +32,7 @@ export async function prepareForInstallers(
   if (change === undefined || change.preparations.includes('enable-downgrade')) return undefined;
   requireStartable(workspace, verdict);
   const members = serving.filter(({ name }) => change.members.includes(name));
-  await withRootClient({ ...plan, members: serving }, dir, async (client) => {
+  await withRootClient({ ...plan, members: serving }, dirState, async (client) => {
     for (const kind of change.preparations) {
       // Without SSH, the members' data can't be read from here.
       if (kind === 'check-v2-store') continue;

@@ -61,7 +61,7 @@ async function importHosts(hosts: readonly IdentifiedHost[], options: Workspace)
   const lists = (await Promise.all(found.map(readInstalledCrl))).filter((list) => list !== undefined);
   const imported = await importLists(lists, options);
   await inheritGenerations(
-    options.dir,
+    options.dirState,
     found.flatMap(({ record }) => record?.generation ?? []),
   );
   return imported;
@@ -99,10 +99,10 @@ export const recoverRevocationsFromHosts = (options: Workspace): Promise<Revocat
       });
     }
     const imported = await importHosts(own, options);
-    await supersedeHostDirCopies(options.dir);
+    await supersedeHostDirCopies(options.dirState);
     const running = own.filter(({ installation }) => installation?.state === 'installed');
     await addDeployedMembers(
-      options.dir,
+      options.dirState,
       running.map(({ member }) => member.name),
     );
     return { imported, failures: [...unreachable, ...(await recordGeneration(own, hostContext(options)))] };

@@ -12,9 +12,9 @@ import { observeLiveMembers } from '../member-state/live.ts';
 import { type Change, refusedChange } from './change.ts';
 
 async function isInstalled(workspace: Workspace): Promise<boolean> {
-  const { dir, runtime } = workspace;
-  if ((await runtime.driver.manager(dir)) === 'ssh') return true;
-  if ((await runtime.driver.foreignMembers(dir)).length > 0) return false;
+  const { dirState, runtime } = workspace;
+  if ((await runtime.driver.manager(dirState)) === 'ssh') return true;
+  if ((await runtime.driver.foreignMembers(dirState)).length > 0) return false;
   return (await observeLiveMembers(workspace)).serving.length > 0;
 }
 
@@ -25,7 +25,7 @@ async function isInstalled(workspace: Workspace): Promise<boolean> {
 export async function findAccountChange(workspace: Workspace): Promise<readonly Change[]> {
   const { plan } = workspace;
   if (plan.cluster.run !== 'systemd') return [];
-  const applied = await readAppliedPlan(workspace.dir);
+  const applied = await readAppliedPlan(workspace.dirState);
   if (applied?.cluster.run !== 'systemd') return [];
   const before = formatAccount(serviceAccount(applied));
   if (before === formatAccount(serviceAccount(plan))) return [];

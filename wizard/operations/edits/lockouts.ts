@@ -44,7 +44,7 @@ async function findLockout(workspace: Workspace, member: Member, { list = [] }: 
   const { name, clientPort } = member;
   const listed = listEntryOf(list, member)?.clientUrls ?? [];
   // An adopted member may advertise 0.0.0.0 or localhost. Its kits have the address at which it was reached.
-  const isAdopted = (await adoptedMembers(workspace.dir))?.has(name) === true;
+  const isAdopted = (await adoptedMembers(workspace.dirState))?.has(name) === true;
   const isUsable = (host: string): boolean => !isUnspecified(host) && !(isAdopted && isLoopback(host));
   const [only] = listed.length === 1 ? listed.filter((each) => isUsable(hostOfUrl(new URL(each)))) : [];
   const url = new URL(only ?? clientUrl(await readAppliedMember(workspace, member)));

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { listSubfolders } from '#pki';
+import type { DirState } from '../../dir/dir-state.ts';
 import { membersFolder } from '../../dir/layout.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
@@ -26,17 +27,17 @@ import { withWrittenIdentity } from './written-identity.ts';
  * members only the name is fixed, because a snapshot can move their data to another engine or to servers.
  */
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
-  const { plan, dir, runtime } = workspace;
-  const applied = (await readAppliedPlan(dir)) ?? (await withWrittenIdentity(plan, dir));
+  const { plan, dir, dirState, runtime } = workspace;
+  const applied = (await readAppliedPlan(dirState)) ?? (await withWrittenIdentity(plan, dir));
   if (applied === undefined) return {};
   const { name, engine, run } = applied.cluster;
   const { driver, layout } = runtimeFor(applied);
-  const instance = driver.kind === 'ssh' ? await driver.deployedInstance(dir) : undefined;
+  const instance = driver.kind === 'ssh' ? await driver.deployedInstance(dirState) : undefined;
   const identity = { name, engine, run, instance };
-  if (refuseIdentityChanges(plan, identity).length === 0 || (await driver.manager(dir)) === 'ssh') return identity;
+  if (refuseIdentityChanges(plan, identity).length === 0 || (await driver.manager(dirState)) === 'ssh') return identity;
   // Members that Quorate has not started may pass to another tool, or from one.
   if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
-  if ((await driver.foreignMembers(dir)).length > 0) return {};
+  if ((await driver.foreignMembers(dirState)).length > 0) return {};
   if ((await observeLiveMembers(openWorkspace(workspace, applied))).serving.length > 0) return identity;
   return driver.kind === 'local' && (await driver.data.hasData(dir)) ? { name } : {};
 }
@@ -45,9 +46,12 @@ export const findIdentityChanges = async (workspace: Workspace): Promise<readonl
   refuseIdentityChanges(workspace.plan, await readIdentity(workspace));
 
 /** Refuses to rename a member, because its name is stored in its data and its certificates. */
-async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | undefined): Promise<readonly Change[]> {
-  const formerNames = await listFormerMembers(plan, dir);
-  const applied = (await readAppliedPlan(dir))?.members ?? [];
+async function findRenamedMembers(
+  { plan, dirState }: Workspace,
+  live: LiveMembers | undefined,
+): Promise<readonly Change[]> {
+  const formerNames = await listFormerMembers(plan, dirState);
+  const applied = (await readAppliedPlan(dirState))?.members ?? [];
   const former = applied
     .filter(({ name }) => formerNames.includes(name))
     .map((member) => ({ name: member.name, peerUrls: [peerUrl(member)] }));
@@ -65,11 +69,11 @@ async function findRenamedMembers({ plan, dir }: Workspace, live: LiveMembers | 
 }
 
 /** The members that have run and still have files in DIR, but are not in the plan. */
-async function listFormerMembers(plan: Plan, dir: string): Promise<readonly string[]> {
-  const names = await listSubfolders(join(dir, membersFolder));
+async function listFormerMembers(plan: Plan, dirState: DirState): Promise<readonly string[]> {
+  const names = await listSubfolders(join(dirState.dir, membersFolder));
   const others = names.filter((name) => !plan.members.some((member) => member.name === name));
   const members = others.map((name) => ({ name, host: '', clientPort: 0, peerPort: 0, addresses: [] }));
-  return members.length === 0 ? [] : runtimeFor({ ...plan, members }).driver.startedMembers(dir);
+  return members.length === 0 ? [] : runtimeFor({ ...plan, members }).driver.startedMembers(dirState);
 }
 
 /**
@@ -77,11 +81,11 @@ async function listFormerMembers(plan: Plan, dir: string): Promise<readonly stri
  * revision of the plan looks the same as a deliberate deletion.
  */
 export async function findMissingMembers(
-  { plan, dir, runtime }: Workspace,
+  { plan, dirState, runtime }: Workspace,
   { list }: LiveMembers,
 ): Promise<readonly Change[]> {
   const unplanned = list && findMemberDifferences(plan, list).unplanned;
-  const names = unplanned?.map(({ name }) => name) ?? (await listFormerMembers(plan, dir));
+  const names = unplanned?.map(({ name }) => name) ?? (await listFormerMembers(plan, dirState));
   return names.map((name) => {
     const hint = runtime.layout.hasMemberFiles
       ? `put its entry back; to remove it from the cluster and the plan: ${command('member remove', name)}`

@@ -21,8 +21,8 @@ interface ComparedView extends MemberView {
   readonly disagreement: string | undefined;
 }
 
-const readView = ({ plan, dir, signal }: Workspace, member: Member): Promise<MemberView> =>
-  withRootClient({ ...plan, members: [member] }, dir, async (client) => {
+const readView = ({ plan, dirState, signal }: Workspace, member: Member): Promise<MemberView> =>
+  withRootClient({ ...plan, members: [member] }, dirState, async (client) => {
     const [listed, [auth]] = await Promise.all([
       requestList(client, 'serializable', { signal }),
       successfulResults([client.auth.status({ signal, timeoutMs: surveyTimeoutMs })], signal),

@@ -2,6 +2,7 @@ import { ClusterError, type EtcdClient, formatHexId } from '#cluster';
 import { type InventoryEntry, toEntry } from '../../certificates/due.ts';
 import { isAdopted } from '../../dir/adoption.ts';
 import { hasHadAuth } from '../../dir/auth-state.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { readMemberPid } from '../../dir/pid-files.ts';
 import { withRootClient } from '../../members/client/client.ts';
 import { responseTimeoutMs } from '../../members/client/health.ts';
@@ -26,8 +27,8 @@ const lacksAuth = (members: readonly MemberReport[]): boolean =>
   members.some(({ authEnabled }) => authEnabled === false);
 
 /** Whether auth is disabled on a cluster that has had it. Every kit then has all permissions. */
-export const hasLostAuth = async (plan: Plan, dir: string, members: readonly MemberReport[]): Promise<boolean> =>
-  lacksAuth(members) && hasHadAuth(plan, dir);
+export const hasLostAuth = async (plan: Plan, dirState: DirState, members: readonly MemberReport[]): Promise<boolean> =>
+  lacksAuth(members) && hasHadAuth(plan, dirState);
 
 /**
  * Whether the auth state is acceptable for a healthy cluster. An etcd from plain files has no auth until it has users,
@@ -37,10 +38,10 @@ export const hasLostAuth = async (plan: Plan, dir: string, members: readonly Mem
 async function hasPlannedAuth(
   client: EtcdClient,
   members: readonly MemberReport[],
-  { plan, dir, signal }: Workspace,
+  { plan, dirState, signal }: Workspace,
 ): Promise<boolean> {
-  if (await hasLostAuth(plan, dir, members)) return false;
-  if (!lacksAuth(members) || (await isAdopted(dir))) return true;
+  if (await hasLostAuth(plan, dirState, members)) return false;
+  if (!lacksAuth(members) || (await isAdopted(dirState))) return true;
   const [users] = await successfulResults([client.auth.userList({ signal, timeoutMs: responseTimeoutMs })], signal);
   return users?.length === 0;
 }
@@ -67,12 +68,12 @@ async function readVersions(
  * a member that responds.
  */
 async function compareWithPlan(
-  { plan, dir, signal }: Workspace,
+  { plan, dirState, signal }: Workspace,
   responding: Plan,
   list: ObservedMembers['list'],
 ): Promise<MemberDifferences> {
   if (list !== undefined || responding.members.length === 0) return findMemberDifferences(plan, list);
-  return withRootClient(responding, dir, (client) => compareMemberLists(client, plan, signal));
+  return withRootClient(responding, dirState, (client) => compareMemberLists(client, plan, signal));
 }
 
 /**
@@ -86,10 +87,10 @@ export async function collectClusterStatus(
   { responses, list }: ObservedMembers,
   inventory: Promise<readonly InventoryEntry[]>,
 ): Promise<StatusReport> {
-  const { plan, dir, now, signal, runtime } = workspace;
+  const { plan, dir, dirState, now, signal, runtime } = workspace;
   const responding = { ...plan, members: responses.filter(hasResponded).map(({ member }) => member) };
   // Leave out the silent members, each of which would cost another timeout.
-  return withRootClient(responding.members.length > 0 ? responding : plan, dir, async (client) => {
+  return withRootClient(responding.members.length > 0 ? responding : plan, dirState, async (client) => {
     const answered = await mapConcurrent(responses, async (response) => {
       const { name } = response.member;
       return toMemberReport(
@@ -102,7 +103,7 @@ export async function collectClusterStatus(
       readVersions(responding, dir, signal),
       compareWithPlan(workspace, responding, list),
     ]);
-    const releases = runtime.driver.kind === 'ssh' ? await runtime.driver.releases(dir) : undefined;
+    const releases = runtime.driver.kind === 'ssh' ? await runtime.driver.releases(dirState) : undefined;
     const entries = await inventory;
     const members = (await withFaults(workspace, compared)).map((member) => {
       const release = releases?.get(member.name);

@@ -39,10 +39,10 @@ export async function findLateAccess(
   { store }: Pick<AccessFacts, 'store'>,
   owed: OwedRestarts,
 ): Promise<LateAccess> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   const enforcer = enforcerOf(plan);
   if (enforcer === 'store') return { findings: await outdatedMemberFindings(workspace, store), watching: [] };
-  const isOwn = (await runtime.driver.foreignMembers(dir)).length === 0;
+  const isOwn = (await runtime.driver.foreignMembers(dirState)).length === 0;
   const isDead = enforcer === 'process' && isOwn && (await findEndDateProcess(dir)) === undefined;
   const hasJob = (enforcer === 'process' || enforcer === 'hosts') && isOwn && !isDead;
   const now = workspace.now().getTime();

@@ -24,8 +24,8 @@ export interface FileDrift {
   readonly startedBeforeMove: boolean;
 }
 
-export async function observeFiles({ plan, dir, now }: Workspace): Promise<FileDrift> {
-  const steps = await computePendingSteps(plan, dir, now());
+export async function observeFiles({ plan, dir, dirState, now }: Workspace): Promise<FileDrift> {
+  const steps = await computePendingSteps(plan, dirState, now());
   const before = await filesBeforeDirMove(plan, dir);
   const isMoved = ({ artifact, action }: ApplyStep): boolean =>
     action !== 'restrict' && before?.paths.has(artifact.path) === true;

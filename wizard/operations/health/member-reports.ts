@@ -69,7 +69,7 @@ async function findFaults(workspace: Workspace, reports: readonly MemberReport[]
     workspace.plan.members.filter(({ name }) => some.some((each) => each.name === name));
   switch (driver.kind) {
     case 'local':
-      return driver.diagnose(workspace.dir, planned(ill));
+      return driver.diagnose(workspace.dirState, planned(ill));
     case 'ssh':
       // Only check hosts that are up, because logging in to a host that is down would cost another timeout.
       return driver.findLostData(workspace, planned(ill.filter(isRefused)));
@@ -93,7 +93,7 @@ export async function withFaults(workspace: Workspace, members: readonly MemberR
     if (fault !== undefined)
       return { ...member, reason: fault.why, next: fault.next, ...(fault.command && { command: fault.command }) };
     if (driver.kind !== 'local' || hasStatus(member) || !stopped.includes(member.name)) return member;
-    return { ...member, ...(await driver.stopReason(workspace.dir, member.name)), next: upCommandLine() };
+    return { ...member, ...(await driver.stopReason(workspace.dirState, member.name)), next: upCommandLine() };
   });
   return Promise.all(explained);
 }

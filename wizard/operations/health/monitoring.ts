@@ -50,7 +50,7 @@ const certificateName = join(issuedFolder(profile), 'metrics');
 /** The port of Prometheus' node exporter. */
 const nodePort = 9100;
 
-interface MonitoringOptions extends Pick<Session, 'dir' | 'passphrases' | 'now' | 'signal'> {
+interface MonitoringOptions extends Pick<Session, 'dir' | 'dirState' | 'passphrases' | 'now' | 'signal'> {
   /** The output folder, as an absolute path outside DIR. */
   readonly folder: string;
 }
@@ -114,9 +114,9 @@ const hasOtherKeyType = ({ artifact, certificate }: ManagedCertificate): boolean
  * fixes both an approaching expiry and a replaced CA.
  */
 async function freshCertificate(options: MonitoringOptions, plan: Plan): Promise<Certificate> {
-  const { dir, now } = options;
+  const { dir, dirState, now } = options;
   const find = async (): Promise<ManagedCertificate | undefined> =>
-    (await readManagedCertificates(plan, dir, now())).find(
+    (await readManagedCertificates(plan, dirState, now())).find(
       ({ artifact }) => artifact.path === `${certificateName}.crt`,
     );
   const held = await find();

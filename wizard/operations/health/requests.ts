@@ -3,6 +3,7 @@
 import { openHistoryFile } from '../../access/history/file.ts';
 import { readWaitingRequests } from '../../access/records/decisions.ts';
 import { hasPortal, withPortalRecords } from '../../access/records/synchronize.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { type DoctorFinding, doctorInfoFinding } from '../../doctor/finding.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { formatTimestamp, pluralize } from '../../util/format.ts';
@@ -17,10 +18,15 @@ export interface WaitingRequest {
  * Reads the pending requests from the portal's records.
  * @throws {@link ClusterError} if a request to the store fails.
  */
-export async function observeWaitingRequests(plan: Plan, dir: string, now: Date): Promise<readonly WaitingRequest[]> {
+export async function observeWaitingRequests(
+  plan: Plan,
+  dirState: DirState,
+  now: Date,
+): Promise<readonly WaitingRequest[]> {
+  const { dir } = dirState;
   if (!(await hasPortal(plan, dir))) return [];
   const history = await openHistoryFile(dir).read();
-  const waiting = await withPortalRecords(plan, dir, (records) => readWaitingRequests(records, history, now));
+  const waiting = await withPortalRecords(plan, dirState, (records) => readWaitingRequests(records, history, now));
   return waiting.map(({ name, ends }) => ({ name, ends }));
 }
 

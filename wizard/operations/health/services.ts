@@ -2,6 +2,7 @@
 
 import { PkiError } from '#pki';
 import { askPortal, isPortalRunning } from '../../access/records/synchronize.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Session } from '../../dir/session.ts';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.ts';
 import { installerHint } from '../../members/runtime/installer-hints.ts';
@@ -48,28 +49,28 @@ export function startPortalHint(plan: Plan, dir: string): Hint {
  * Whether the user installed the members by copying their files. That is assumed if a cluster that Quorate neither
  * deployed nor adopted responds.
  */
-async function hasCopiedFiles(plan: Plan, dir: string, responds: Promise<boolean>): Promise<boolean> {
+async function hasCopiedFiles(plan: Plan, dirState: DirState, responds: Promise<boolean>): Promise<boolean> {
   const { driver } = runtimeFor(plan);
   const hasHosts = isFilesOnly(plan) || driver.kind === 'ssh';
-  return hasHosts && (await driver.foreignMembers(dir)).length === 0 && responds;
+  return hasHosts && (await driver.foreignMembers(dirState)).length === 0 && responds;
 }
 
 async function observeRenewal(
   plan: Plan,
-  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  { dir, dirState, signal }: Pick<Session, 'dir' | 'dirState' | 'signal'>,
   responds: Promise<boolean>,
 ): Promise<ServiceStatus['renewal']> {
-  if ((await runtimeFor(plan).driver.manager(dir)) !== 'ssh') {
-    if (!(await hasCopiedFiles(plan, dir, responds))) return undefined;
+  if ((await runtimeFor(plan).driver.manager(dirState)) !== 'ssh') {
+    if (!(await hasCopiedFiles(plan, dirState, responds))) return undefined;
     if (isLongLived(plan)) return { scheduled: false, manual: true, needed: false };
     const problem = 'they are not renewed on the hosts automatically';
-    return { scheduled: false, manual: true, problem, firstExpiry: await firstExpiryDay(plan, dir) };
+    return { scheduled: false, manual: true, problem, firstExpiry: await firstExpiryDay(plan, dirState) };
   }
-  const gap = await findRenewalGap(plan, { dir, signal });
+  const gap = await findRenewalGap(plan, { dir, dirState, signal });
   if (isLongLived(plan)) return { scheduled: gap === undefined, needed: false };
   return gap === undefined
     ? { scheduled: true }
-    : { scheduled: false, problem: gap.what, remedy: gap.hint, firstExpiry: await firstExpiryDay(plan, dir) };
+    : { scheduled: false, problem: gap.what, remedy: gap.hint, firstExpiry: await firstExpiryDay(plan, dirState) };
 }
 
 /**
@@ -79,11 +80,11 @@ async function observeRenewal(
  */
 export async function observeServices(
   plan: Plan,
-  { dir, signal }: Pick<Session, 'dir' | 'signal'>,
+  { dir, dirState, signal }: Pick<Session, 'dir' | 'dirState' | 'signal'>,
   responds: Promise<boolean>,
 ): Promise<ServiceStatus> {
   const [renewal, running] = await Promise.all([
-    observeRenewal(plan, { dir, signal }, responds).catch(unlessUnreadable),
+    observeRenewal(plan, { dir, dirState, signal }, responds).catch(unlessUnreadable),
     plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
   ]);
   const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;

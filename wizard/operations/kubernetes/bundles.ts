@@ -63,14 +63,14 @@ export async function readBundleState(dir: string): Promise<BundleState> {
  * Call it after a command has changed DIR.
  */
 export async function deliverBundles(workspace: Workspace, before: BundleState): Promise<void> {
-  const { plan, report, dir, runtime } = workspace;
+  const { plan, report, dir, dirState, runtime } = workspace;
   const after = await readBundleState(dir);
   const deliver = runtime.texts.deliver(dir);
   if (after.manifests !== before.manifests && before.manifests !== '')
     report.sayOnce(`to install the changed files: ${deliver}`);
   if (before.apiServer === undefined || isDeepStrictEqual(after.apiServer, before.apiServer)) return;
   if (plan.controlPlane !== undefined)
-    return uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dir));
-  if ((await controlPlaneCopies.read(dir))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
+    return uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dirState));
+  if ((await controlPlaneCopies.read(dirState))?.[manualCopyHost]?.serial !== after.apiServer?.serial)
     report.warn(`the API server has a new certificate: ${command('kubeadm')} says how to copy it`);
 }

@@ -47,13 +47,13 @@ export function controlPlaneConfiguration(plan: Plan, apiVersion: KubeadmVersion
 
 /** Adds the API server's user, and writes its certificates to DIR/kubeadm. Safe to repeat. */
 export async function addControlPlane(session: Session, apiVersion: KubeadmVersion): Promise<ControlPlane> {
-  const { dir } = session;
+  const { dir, dirState } = session;
   const request = { name: apiServerUser, roles: [rootUserAndRole], permissions: [] };
   const access = await addUsers(await reopenWorkspace(session), request);
   const { plan } = access.workspace;
   const folder = join(dir, kubeadmFolder);
   await ensureFolder(folder);
-  await updateKubeadmFiles(dir);
+  await updateKubeadmFiles(dirState);
   const configuration = controlPlaneConfiguration(plan, apiVersion);
   return { plan, access, folder, files: controlPlaneFiles.map(({ name }) => join(folder, name)).sort(), configuration };
 }
@@ -70,7 +70,7 @@ export async function deliverToControlPlane(
   workspace: Workspace,
   hosts: readonly string[],
 ): Promise<ControlPlaneDelivery> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir, dirState, signal } = workspace;
   const folder = controlPlaneFolder(plan);
   const files = await Promise.all(
     controlPlaneFiles.map(async ({ name, mode }) => ({
@@ -90,7 +90,7 @@ export async function deliverToControlPlane(
       });
     }
     await writeHostFiles(shell, folder, files, signal);
-    await recordControlPlaneCopy(dir, host, folder);
+    await recordControlPlaneCopy(dirState, host, folder);
     delivery.updated.push(host);
     const ca = present.get('ca.crt')?.toString();
     if (ca !== undefined && !files.some(({ content }) => content === ca)) delivery.withNewCa.push(host);

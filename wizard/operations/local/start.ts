@@ -1,5 +1,6 @@
 import { applyAccessAtStart } from '../../access/at-start.ts';
 import { updatePathsAfterDirMove } from '../../artifacts/own-paths.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { readMemberPid, requireLocalPids } from '../../dir/pid-files.ts';
 import type { Session } from '../../dir/session.ts';
@@ -52,7 +53,7 @@ const nameOf = ({ name }: StartedMember): string => name;
  */
 export async function startCluster(given: UpOptions & Session): Promise<StartupResult> {
   const options = given.newCluster === true ? { ...given, plan: asFounded(given.plan) } : given;
-  const { plan, dir, now } = options;
+  const { plan, dir, dirState, now } = options;
   requireLocal(plan);
   await checkNewLocalCluster(options, options.newCluster);
   await checkTlsFilesBeforeStart(plan, dir, now());
@@ -67,7 +68,7 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
       plan.members.map(({ name }) => name),
     );
     await updatePathsAfterDirMove(plan, dir);
-    await refuseLostAddress(plan, dir);
+    await refuseLostAddress(plan, dirState);
     await stopAtLostAddresses(options);
     const whole = openWorkspace(options, plan);
     const absent = options.newCluster === true ? [] : await findAddedMembers(whole);
@@ -75,7 +76,10 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     const unselected = absent.filter((member) => !added.includes(member));
     const workspace = withoutMembers(whole, unselected);
     const existing = withoutMembers(workspace, added).plan;
-    const result = await startAndWait({ ...options, plan: existing }, await planWithCurrentAddresses(existing, dir));
+    const result = await startAndWait(
+      { ...options, plan: existing },
+      await planWithCurrentAddresses(existing, dirState),
+    );
     if (options.leaving !== undefined) return result;
     // The cluster accepts no new member while one is down.
     if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
@@ -88,9 +92,11 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
   });
 }
 
-async function refuseLostAddress(plan: Plan, dir: string): Promise<void> {
+async function refuseLostAddress(plan: Plan, dirState: DirState): Promise<void> {
   const { members } = plan;
-  const faults = (await mapConcurrent(members, async (each) => (await lostAddressFault(plan, dir, each)) ?? [])).flat();
+  const faults = (
+    await mapConcurrent(members, async (each) => (await lostAddressFault(plan, dirState, each)) ?? [])
+  ).flat();
   const [first] = faults;
   if (first !== undefined && members.length - faults.length < quorumSize(members.length))
     throw new WizardError('port-in-use', first.why, { hint: first.next });
@@ -101,9 +107,9 @@ async function refuseLostAddress(plan: Plan, dir: string): Promise<void> {
  * rolling restart can't move them.
  */
 async function stopAtLostAddresses(options: UpOptions): Promise<void> {
-  const { plan, dir } = options;
+  const { plan, dir, dirState } = options;
   for (const member of plan.members.filter((each) => isSelected(options, each))) {
-    if (!(await movesFromLostAddress(plan, dir, member))) continue;
+    if (!(await movesFromLostAddress(plan, dirState, member))) continue;
     beginWork();
     await stopMembers(dir, [member.name]);
   }
@@ -127,7 +133,7 @@ const asFounded = (plan: Plan): Plan => ({ ...plan, members: plan.members.map(({
  */
 async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<StartupResult> {
   const options = { ...target, plan, begins: target.newCluster === true || !(await hasBegun(target)) };
-  const { dir, signal, report } = options;
+  const { dir, dirState, signal, report } = options;
   const idle = await idleMembers(plan, dir);
   const faults = await findStartupFaults(options, idle);
   const sound = idle.filter(({ name }) => !faults.some((fault) => fault.name === name));
@@ -147,7 +153,7 @@ async function startAndWait(target: UpOptions & Session, plan: Plan): Promise<St
     );
     // Leave out unavailable members, because the cluster has not accepted their new addresses.
     await rememberMembers(
-      dir,
+      dirState,
       plan.members.filter(({ name }) => !found.some((fault) => fault.name === name)),
     );
     const { restarted, pending } = await restartChanged(target, found);
@@ -218,8 +224,8 @@ async function withStoppedMembers(
 const latest = (started: readonly StartedMember[], moved: readonly StartedMember[]): readonly StartedMember[] =>
   started.map((each) => moved.find(({ name }) => name === each.name) ?? each);
 
-async function hasBegun({ plan, dir }: UpOptions): Promise<boolean> {
-  for (const { name } of plan.members) if (await wasMember(dir, name)) return true;
+async function hasBegun({ plan, dirState }: UpOptions): Promise<boolean> {
+  for (const { name } of plan.members) if (await wasMember(dirState, name)) return true;
   return false;
 }
 

@@ -37,15 +37,15 @@ const recordPath = (dir: string): string => join(dir, runFolder, 'access-in-stor
  * Digests everything in DIR that can end access. It also changes with a grant, because the withdrawal of that grant
  * must not lead back to an earlier fingerprint.
  */
-async function fingerprintAccess({ plan, dir }: Workspace, now: Date): Promise<string> {
-  const declared = await readDeclaredAccess(dir);
+async function fingerprintAccess({ plan, dir, dirState }: Workspace, now: Date): Promise<string> {
+  const declared = await readDeclaredAccess(dirState);
   const histories = [await openHistoryFile(dir).read(), await new Journal(journalFolderIn(dir)).history.read()];
   const withPassword = usersOf(plan).filter(({ password }) => password);
   const facts = [
     plan.access,
     plan.portal?.signIn,
     [...declared.roles, ...declared.users],
-    (await recordedRoster(dir))?.removed,
+    (await recordedRoster(dirState))?.removed,
     histories.map((events) => [events.length, events.filter(({ until }) => hasPassed(until, now)).length]),
     plannedEndDates(plan.access.users).filter(({ endsAt }) => hasPassed(endsAt, now)).length,
     await mapConcurrent(withPassword, ({ name }) => changeTimeOf(join(dir, kitFiles(name).password))),

@@ -20,11 +20,11 @@ import { observeLiveMembers } from './live.ts';
  * because the first members all had their files before any of them was started.
  */
 export async function findAddedMembers(workspace: Workspace, live?: LiveMembers): Promise<readonly Member[]> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   const { driver } = runtime;
   // After a restore no member joins, because all members of the plan start the restored cluster together.
   if (!runtime.layout.hasMemberFiles || (await isReplacingData(dir))) return [];
-  const started = await driver.startedMembers(dir);
+  const started = await driver.startedMembers(dirState);
   if (started.length === 0 && driver.kind === 'local') return [];
   const members = await mapConcurrent(plan.members, async (member) => ({
     member,
@@ -50,10 +50,10 @@ export async function findAddedMembers(workspace: Workspace, live?: LiveMembers)
  * @returns The updated plan.
  */
 export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   const { driver } = runtime;
   const trees = await mapConcurrent(plan.members, ({ name }) => hasMemberTree(dir, name));
-  const hasStarted = (await driver.startedMembers(dir)).length > 0;
+  const hasStarted = (await driver.startedMembers(dirState)).length > 0;
   // This shortcut saves most commands from querying the members.
   if (!hasStarted && new Set(trees).size === 1) return plan;
   const added = await findAddedMembers(workspace);
@@ -67,13 +67,13 @@ export async function markAddedMembers(workspace: Workspace): Promise<Plan> {
   const withoutFiles = added.filter((member) => trees[plan.members.indexOf(member)] === false);
   if (canStartMembers(driver) || driver.kind === 'files-only')
     await driver.forgetMembers(
-      dir,
+      dirState,
       withoutFiles.map(({ name }) => name),
     );
   const unmarked = added.filter(({ joins }) => joins !== true).map(({ name }) => name);
   if (unmarked.length === 0) return plan;
-  await recordJoinedMembers(dir, unmarked);
-  return withJoinedMembers(plan, dir);
+  await recordJoinedMembers(dirState, unmarked);
+  return withJoinedMembers(plan, dirState);
 }
 
 /** Returns the workspace without these members, to describe the cluster as it is before they join. */

@@ -38,7 +38,7 @@ export interface ObservedMembers extends LiveMembers {
 }
 
 async function askAt(workspace: Workspace, member: Member): Promise<MemberOutcome> {
-  allowTunnels({ ...workspace.plan, members: [member] }, workspace.dir);
+  allowTunnels({ ...workspace.plan, members: [member] }, workspace.dirState);
   return surveyMember(workspace, member, { list: 'linearizable' }).catch((error: unknown) => {
     // Root's kit is missing. An apply creates it.
     if (error instanceof WizardError) return { member, error };

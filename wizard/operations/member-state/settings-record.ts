@@ -6,6 +6,7 @@ import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
 import type { ApplyStep } from '../../artifacts/apply.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { manifestFolder, memberFiles } from '../../dir/layout.ts';
 import { StateSection } from '../../dir/state.ts';
 import type { RuntimeFile } from '../../members/runtime/runtime-file.ts';
@@ -70,20 +71,20 @@ export const changesSettings = async (
  * are written.
  */
 export async function recordSettingsChanges(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, now } = workspace;
-  if (!runtime.layout.hasMemberFiles || (await runtime.driver.manager(dir)) !== 'user') return;
+  const { plan, dirState, runtime, now } = workspace;
+  if (!runtime.layout.hasMemberFiles || (await runtime.driver.manager(dirState)) !== 'user') return;
   const found = await mapConcurrent(plan.members, (member) => findSettingsChange(workspace, member));
   const changes = found.filter((change) => change !== undefined);
   if (changes.length === 0) return;
-  const times = { ...(await changeTimes.read(dir)) };
-  const previous = { ...(await previousSettings.read(dir)) };
+  const times = { ...(await changeTimes.read(dirState)) };
+  const previous = { ...(await previousSettings.read(dirState)) };
   for (const { member, from, to } of changes) {
     const undone = previous[member]?.digest === to ? previous[member] : undefined;
     previous[member] = { digest: from, changedAt: times[member] ?? 0, ...(undone && { sameSince: undone.changedAt }) };
     times[member] = now().getTime() / 1000;
   }
-  await changeTimes.write(dir, times);
-  await previousSettings.write(dir, previous);
+  await changeTimes.write(dirState, times);
+  await previousSettings.write(dirState, previous);
 }
 
 /**
@@ -91,10 +92,10 @@ export async function recordSettingsChanges(workspace: Workspace): Promise<void>
  * restart, unless the member started in between and may have read it.
  * @param startedAt - When the member started, in Unix seconds.
  */
-export async function hasStartedBeforeChange(dir: string, member: string, startedAt = 0): Promise<boolean> {
+export async function hasStartedBeforeChange(dirState: DirState, member: string, startedAt = 0): Promise<boolean> {
   const start = startedAt + startTimeErrorSeconds;
-  const changedAt = (await changeTimes.read(dir))?.[member] ?? 0;
-  const previous = (await previousSettings.read(dir))?.[member];
+  const changedAt = (await changeTimes.read(dirState))?.[member] ?? 0;
+  const previous = (await previousSettings.read(dirState))?.[member];
   const hadSameSettings =
     previous?.sameSince !== undefined && previous.sameSince <= start && start < previous.changedAt;
   return start < changedAt && !hadSameSettings;

@@ -34,8 +34,8 @@ export async function observeStage(
   edited: Workspace,
   { live, inspectsHosts = false }: StageOptions = {},
 ): Promise<ObservedStage> {
-  const { dir } = edited;
-  const workspace = openWorkspace(edited, (await readAppliedPlan(dir)) ?? edited.plan);
+  const { dir, dirState } = edited;
+  const workspace = openWorkspace(edited, (await readAppliedPlan(dirState)) ?? edited.plan);
   const { driver } = workspace.runtime;
   const stage = await readStage(workspace);
   if (stage === 'unwritten') return stage;
@@ -49,5 +49,5 @@ export async function observeStage(
   if (isEarly(stage)) return stage;
   // Nothing can hide an adopted member on this machine.
   if (driver.kind === 'local') return 'stopped';
-  return inspectsHosts && (await driver.manager(dir)) === 'ssh' ? inspectHosts(workspace) : 'unreachable';
+  return inspectsHosts && (await driver.manager(dirState)) === 'ssh' ? inspectHosts(workspace) : 'unreachable';
 }

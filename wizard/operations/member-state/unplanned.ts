@@ -1,6 +1,7 @@
 // Members that the cluster has and the plan lacks: another tool added them, or the plan is an older revision.
 
 import type { EtcdClient, MemberInfo } from '#cluster';
+import type { DirState } from '../../dir/dir-state.ts';
 import { acceptsConnections } from '../../members/client/health.ts';
 import { matchMembers } from '../../members/client/member-match.ts';
 import { clusterListOf, hasResponded, requestList, serves, surveyMembers } from '../../members/client/survey.ts';
@@ -62,10 +63,10 @@ async function isAnyListening(members: readonly Parameters<typeof acceptsConnect
  */
 export async function requireAllMembersPlanned(
   plan: Plan,
-  { dir, signal }: { readonly dir: string; readonly signal: AbortSignal },
+  { dir, dirState, signal }: { readonly dir: string; readonly dirState: DirState; readonly signal: AbortSignal },
 ): Promise<boolean> {
   if (!(await isAnyListening(plan.members))) return false;
-  const responses = await surveyMembers({ plan, dir, signal }, plan.members, { list: 'serializable' });
+  const responses = await surveyMembers({ plan, dir, dirState, signal }, plan.members, { list: 'serializable' });
   const { unplanned } = findMemberDifferences(plan, clusterListOf(responses));
   if (unplanned.length === 0) return responses.some(hasResponded);
   const urls = unplanned.flatMap(({ clientUrls }) => clientUrls).map((url) => new URL(url));

@@ -12,10 +12,10 @@ async function readInstalled(
   workspace: Workspace,
   responding: readonly RespondingMember[],
 ): Promise<InstalledVersions | undefined> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dirState, runtime } = workspace;
   const { driver } = runtime;
   if (!canStartMembers(driver)) return undefined;
-  const manager = await driver.manager(dir);
+  const manager = await driver.manager(dirState);
   if (plan.cluster.engine !== 'etcd' || (manager !== 'local' && manager !== 'ssh')) return undefined;
   const late = AbortSignal.timeout(loginTimeoutMs);
   const session = { ...workspace, signal: AbortSignal.any([workspace.signal, late]) };

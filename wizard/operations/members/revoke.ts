@@ -39,7 +39,7 @@ export async function revokeMemberCertificates(
   abandoned: readonly string[] = [],
 ): Promise<{ readonly revoked: readonly string[]; readonly spared: readonly LedgerEntry[] }> {
   const now = workspace.now();
-  const sparedEarlier = await readSparedSerials(workspace.plan, workspace.dir, now);
+  const sparedEarlier = await readSparedSerials(workspace.plan, workspace.dirState, now);
   const isSpared = ({ profile, subject, serial }: LedgerEntry): boolean =>
     (profile === 'peer' && abandoned.includes(subject)) || sparedEarlier.includes(serial);
   const spared: LedgerEntry[] = [];

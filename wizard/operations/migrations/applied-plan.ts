@@ -1,10 +1,8 @@
 // Gives a record of the applied plan to a DIR that an earlier release wrote, or whose record was lost. The plan becomes
 // the record only if nothing shows a pending edit: no earlier plan is rebuilt from DIR's files.
 
-import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { endDatePrefix } from '#cluster';
-import { readText } from '#pki';
 import { desiredAccess } from '../../access/desired/desired.ts';
 import { readDeclaredAccess, readDeclaredAccessWith } from '../../access/ever-declared.ts';
 import { previewAccess } from '../../access/preview.ts';
@@ -14,7 +12,8 @@ import type { ApplyStep } from '../../artifacts/apply.ts';
 import { computePendingSteps } from '../../artifacts/apply.ts';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.ts';
 import { describeLostRecord, readRecord } from '../../dir/applied-plan.ts';
-import { kitsFolder, planFile } from '../../dir/layout.ts';
+import { textOf } from '../../dir/dir-state.ts';
+import { kitsFolder } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
 import { parseOwnPlan } from '../../dir/plan-store.ts';
 import { replaceRecord } from '../../dir/record-write.ts';
@@ -46,9 +45,9 @@ function showsEdit({ action, artifact, diff }: ApplyStep): boolean {
 }
 
 async function filesDiffer(workspace: Workspace): Promise<boolean> {
-  const { plan, dir, now, runtime } = workspace;
+  const { plan, dir, dirState, now, runtime } = workspace;
   const moved = await filesBeforeDirMove(plan, dir);
-  const steps = await computePendingSteps(plan, dir, now());
+  const steps = await computePendingSteps(plan, dirState, now());
   if (steps.some((step) => showsEdit(step) && moved?.paths.has(step.artifact.path) !== true)) return true;
   if ((await pendingUploads(workspace)).some(({ scope }) => scope === 'settings')) return true;
   return moved === undefined && runtime.driver.kind === 'local' && runtime.driver.runsOtherSettings(dir);
@@ -66,10 +65,10 @@ function storeInHistory({ history, facts: { log } }: AccessState): UsersAndRoles
 
 /** Grants that were made directly in the store, and end dates that have passed, are no edits of the plan. */
 async function accessDiffers(workspace: Workspace): Promise<boolean> {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   if ((await usersMissingFromPlan(workspace)).length > 0) return true;
-  const declared = await readDeclaredAccess(dir);
-  if (declared.users.size > 0 && !isDeepStrictEqual(declared, await readDeclaredAccessWith(dir, plan.access)))
+  const declared = await readDeclaredAccess(dirState);
+  if (declared.users.size > 0 && !isDeepStrictEqual(declared, await readDeclaredAccessWith(dirState, plan.access)))
     return true;
   const state = await readAccessState(workspace);
   const store = state.unreachable === undefined ? state.facts.store : storeInHistory(state);
@@ -80,9 +79,9 @@ async function accessDiffers(workspace: Workspace): Promise<boolean> {
   return changes.some(({ kind, name, action }) => action !== 'keep' && !(kind === 'role' && name === rootUserAndRole));
 }
 
-async function adminsDiffer({ plan: { admins = [] }, dir }: Workspace): Promise<boolean> {
+async function adminsDiffer({ plan: { admins = [] }, dirState }: Workspace): Promise<boolean> {
   const keys = admins.map(({ key }) => key).toSorted();
-  const last = await lastDirCopySection.read(dir);
+  const last = await lastDirCopySection.read(dirState);
   return last === undefined ? keys.length > 0 : !isDeepStrictEqual(last.recipients?.toSorted() ?? keys, keys);
 }
 
@@ -97,14 +96,14 @@ async function findDifference(workspace: Workspace): Promise<string | undefined>
  * @returns Otherwise, the error for a command that needs the record.
  */
 export function restoreRecord(given: Workspace): Promise<WizardError | undefined> {
-  const { dir, report, signal } = given;
+  const { dir, dirState, report, signal } = given;
   return withLock(dir, given, async () => {
-    const record = await readRecord(dir);
+    const record = await readRecord(dirState);
     if (record.state === 'present' || record.state === 'unapplied') return undefined;
-    const text = await readText(join(dir, planFile));
-    const workspace = openWorkspace(given, (await parseOwnPlan({ dir }, text)).plan);
+    const text = await textOf(given.dirState.planFile);
+    const workspace = openWorkspace(given, (await parseOwnPlan({ dirState }, text)).plan);
     const lost = describeLostRecord(dir, record.state);
-    const outdated = await findOutdatedPlan(dir, record, text);
+    const outdated = await findOutdatedPlan(dirState, record, text);
     if (outdated !== undefined)
       return new WizardError('plan-differs', `${lost}, and ${outdated.message}`, { hint: outdated.hint });
     // A revocation has to go on, whatever is wrong with the files or the store.

@@ -2,6 +2,7 @@
 // recovery puts them back.
 
 import * as z from 'zod';
+import type { DirState } from '../../dir/dir-state.ts';
 import { StateSection } from '../../dir/state.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { memberSchema } from '../../plan/schema.ts';
@@ -20,8 +21,11 @@ const rebuildSchema = z.object({
 export const rebuildStateSection = new StateSection('rebuild', rebuildSchema);
 
 /** The members that a rebuild has taken out of the plan, and not added again yet. */
-export async function membersAwaitingRebuild({ members }: Plan, dir: string): Promise<z.infer<typeof memberSchema>[]> {
-  const record = await rebuildStateSection.read(dir);
+export async function membersAwaitingRebuild(
+  { members }: Plan,
+  dirState: DirState,
+): Promise<z.infer<typeof memberSchema>[]> {
+  const record = await rebuildStateSection.read(dirState);
   if (record === undefined || record.stage === 'start') return [];
   return record.joining.filter(({ name }) => !members.some((member) => member.name === name));
 }

@@ -64,7 +64,7 @@ export async function startPortal(workspace: Workspace, portal: PortalSettings):
   // The portal's CA may expire years before the members' certificates.
   if (portal.member !== undefined && !isLongLived(plan) && (await findRenewalGap(plan, workspace)) !== undefined)
     workspace.report.warn(
-      `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, workspace.dir)}`,
+      `renewal is not automatic. With the portal, the first certificate expires on ${await firstExpiryDay(plan, workspace.dirState)}`,
     );
 }
 

@@ -31,11 +31,11 @@ export function stillReaches(url: string, portal: PortalSettings): boolean {
 
 /** Warns of the users whose kits can't renew because the portal's address has changed since `before`. */
 export async function warnOfStrandedKits(workspace: Workspace, before: PortalAddress | undefined): Promise<void> {
-  const { plan, report, dir, now } = workspace;
+  const { plan, report, dir, dirState, now } = workspace;
   if (before === undefined || plan.portal === undefined || stillReaches(before.url, plan.portal)) return;
   const after = await readPortalTarget(plan, dir);
   if (after === undefined || before.url === after.url) return;
-  const { devices } = await synchronizePortal(plan, dir, now());
+  const { devices } = await synchronizePortal(plan, dirState, now());
   const names = new Set(
     devices.filter(({ state }) => state === 'valid' || state === 'expired').map(({ user }) => user),
   );

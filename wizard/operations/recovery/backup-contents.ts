@@ -7,6 +7,7 @@ import { readSnapshotRange, readSnapshotRoleNames } from '#cluster/snapshots';
 import { ensureFolder, privateMode } from '#pki';
 import { isIdentityRole, readIdentityRole } from '../../access/identity.ts';
 import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { runFolder } from '../../dir/layout.ts';
 import { isSavedSnapshot } from '../../dir/saved-snapshots.ts';
 import { type BackupStamp, backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.ts';
@@ -61,7 +62,7 @@ export async function readBackup(
   identity: AgeIdentity | undefined,
   { skipHashCheck = false, otherCluster = false }: BackupChoices = {},
 ): Promise<BackupContents> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dirState, signal } = workspace;
   const { name } = plan.cluster;
   const snapshot = await decryptBackup(workspace, path, identity);
   const { revision, values, hasDigest } = await readSnapshotRange(snapshot, upkeepPrefix, { signal });
@@ -76,7 +77,7 @@ export async function readBackup(
       },
     );
   const stamp = parseBackupStamp(values.get(backupStampKey(name)));
-  const identified = await identifyOrigin(dir, snapshot, stamp);
+  const identified = await identifyOrigin(dirState, snapshot, stamp);
   if (identified !== 'own' && !otherCluster && isOfOtherCluster(name, path, values))
     throw new WizardError('files-refused', `${path} is a backup of a cluster other than ${name}`, {
       hint: 'to use it anyway, name it with --backup, and add --other-cluster',
@@ -89,21 +90,21 @@ export async function readBackup(
  * @param stamp - The snapshot's stamp, if it is a host's backup.
  */
 export async function identifyOrigin(
-  dir: string,
+  dirState: DirState,
   file: string,
   stamp: BackupStamp | undefined,
 ): Promise<'own' | 'foreign' | undefined> {
-  if (await isSavedSnapshot(dir, file)) return 'own';
-  if (await isForeignStamp(dir, stamp)) return 'foreign';
-  const own = await readIdentityRole(dir);
+  if (await isSavedSnapshot(dirState.dir, file)) return 'own';
+  if (await isForeignStamp(dirState, stamp)) return 'foreign';
+  const own = await readIdentityRole(dirState);
   const stored = readSnapshotRoleNames(file).filter(isIdentityRole);
   if (own === undefined || stored.length === 0) return undefined;
   return stored.includes(own) ? 'own' : 'foreign';
 }
 
 /** Whether the backup's stamp names a CA that this cluster never had. */
-export const isForeignStamp = async (dir: string, stamp: BackupStamp | undefined): Promise<boolean> =>
-  isForeignAuthority(await readClusterAuthorities(dir), stamp?.authority);
+export const isForeignStamp = async (dirState: DirState, stamp: BackupStamp | undefined): Promise<boolean> =>
+  isForeignAuthority(await readClusterAuthorities(dirState), stamp?.authority);
 
 export const describeForeignBackup = (cluster: string, path: string): string =>
   `${path} is a backup of another cluster named ${cluster}: it was saved under a CA that this one never had`;

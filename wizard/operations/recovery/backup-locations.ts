@@ -54,7 +54,7 @@ export async function listHostBackups(workspace: Workspace): Promise<HostBackups
   if (disks === undefined)
     return { backups: [], unreachable: plan.members.map(({ name }) => ({ member: name, reason })) };
   const results = [...(await disks.listBackups())];
-  const own = await readClusterAuthorities(workspace.dir);
+  const own = await readClusterAuthorities(workspace.dirState);
   const backups = results.flatMap(([member, files]) =>
     (files instanceof Error ? [] : files).map(({ name, authority, ...file }) => ({
       ...file,
@@ -81,7 +81,7 @@ async function listLocalBackups({ plan, dir }: Workspace): Promise<readonly Back
 
 /** Reads and verifies each backup on this machine. */
 export async function describeLocalBackups(workspace: Workspace): Promise<ListedBackup[]> {
-  const { plan, dir, signal, report } = workspace;
+  const { plan, dirState, signal, report } = workspace;
   const described: ListedBackup[] = [];
   const stampKey = backupStampKey(plan.cluster.name);
   for (const backup of await listLocalBackups(workspace)) {
@@ -90,7 +90,8 @@ export async function describeLocalBackups(workspace: Workspace): Promise<Listed
     const bytes = (await stat(backup.path).catch(() => undefined))?.size ?? 0;
     try {
       const { revision, hasDigest, values } = await readSnapshotRange(backup.path, stampKey, { signal });
-      const isForeign = (await identifyOrigin(dir, backup.path, parseBackupStamp(values.get(stampKey)))) === 'foreign';
+      const isForeign =
+        (await identifyOrigin(dirState, backup.path, parseBackupStamp(values.get(stampKey)))) === 'foreign';
       const result = hasDigest ? { revision } : { error: `${backup.path} has no checksum` };
       described.push({ ...backup, bytes, isForeign, ...result });
     } catch (error) {

@@ -180,7 +180,7 @@ async function chooseMostRecent(
   onHosts: readonly BackupFile[],
   identity: AgeIdentity | undefined,
 ): Promise<string> {
-  const { plan, dir, now, report } = workspace;
+  const { plan, dirState, now, report } = workspace;
   const files = latestFirst([...(await listBackups(folder, plan.cluster.name)), ...onHosts]);
   const [first] = files;
   if (first === undefined) throw noBackup(workspace, folder);
@@ -188,7 +188,7 @@ async function chooseMostRecent(
   const own = await readLatestBackup(workspace, files, identity);
   if (own === undefined) throw foreignBackupError(workspace, first.path);
   const others = await readOlderBackups(workspace, own.older, identity);
-  const choice = selectBackup([own.latest, ...others], await readRestoreHistory(dir), now());
+  const choice = selectBackup([own.latest, ...others], await readRestoreHistory(dirState), now());
   if (choice.kind === 'ambiguous') {
     const { later, earlier } = choice;
     const what = `${describe(later)} was saved after ${describe(earlier)}, but may have older data`;
@@ -233,7 +233,7 @@ export async function chooseBackup(
     const { snapshot, revision, stamp, isForeign } = await readBackup(workspace, local, identity, choices);
     // The caller asks about a file that the user has named, unless it was saved under another CA.
     const isNamed = place !== undefined && !(await isFolder(place));
-    const isRefused = !isNamed || (await isForeignStamp(workspace.dir, stamp));
+    const isRefused = !isNamed || (await isForeignStamp(workspace.dirState, stamp));
     if (isForeign && isRefused && choices.otherCluster !== true) throw foreignBackupError(workspace, path);
     if (stamp !== undefined && stamp.authority === undefined)
       reportVerifications(workspace.report, [

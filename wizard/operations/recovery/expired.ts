@@ -20,20 +20,20 @@ import { WizardError } from '../../util/errors/errors.ts';
 
 /** Returns the names of root's and the members' expired certificates, whether in DIR or presented by `members`. */
 export async function findExpiredCertificates(
-  { plan, dir, now, signal }: Workspace,
+  { plan, dirState, now, signal }: Workspace,
   members: readonly Member[],
 ): Promise<readonly string[]> {
   const isNeeded = (name: string): boolean =>
     name === rootUserAndRole || plan.members.some((member) => name.startsWith(`${member.name}/`));
-  const held = (await readManagedCertificates(plan, dir, now())).filter(({ name }) => isNeeded(name));
+  const held = (await readManagedCertificates(plan, dirState, now())).filter(({ name }) => isNeeded(name));
   const served = (await mapConcurrent(members, (member) => fetchServedCertificates(member, signal))).flat();
   const expired = [...held, ...served].filter(({ certificate }) => certificate && certificate.notAfter <= now());
   return [...new Set(expired.map(({ name }) => name))];
 }
 
 export async function renewDueCertificates(workspace: Workspace): Promise<void> {
-  const { plan, dir, now, report } = workspace;
-  const held = filterDueForRenewal(await readManagedCertificates(plan, dir, now()));
+  const { plan, dirState, now, report } = workspace;
+  const held = filterDueForRenewal(await readManagedCertificates(plan, dirState, now()));
   await renewManagedCertificates({ ...workspace, held, days: undefined, newKey: false, progress: () => {} });
   const names = held.map(({ name }) => name);
   const users = kitUsersOf(plan).flatMap(({ name }) => (names.includes(name) ? [name] : []));
@@ -46,12 +46,12 @@ export async function renewDueCertificates(workspace: Workspace): Promise<void> 
  * because the command may not need the kit.
  */
 export async function renewRootKit(session: Session): Promise<void> {
-  const { dir, now, report, signal } = session;
-  const plan = await validPlan({ dir });
+  const { dir, dirState, now, report, signal } = session;
+  const plan = await validPlan({ dirState });
   if (plan === undefined || !isLongLived(plan)) return;
   try {
     await withLock(dir, { command: 'cert renew', signal }, async () => {
-      const listed = (await listCertificates(plan, dir)).filter(({ name }) => name === rootUserAndRole);
+      const listed = (await listCertificates(plan, dirState)).filter(({ name }) => name === rootUserAndRole);
       const held = filterDueForRenewal(await readCertificates(listed, dir, now()));
       if (held.length === 0) return;
       await renewManagedCertificates({ ...session, held, days: undefined, newKey: false, progress: () => {} });

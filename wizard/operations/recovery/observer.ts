@@ -38,8 +38,8 @@ interface Inspection {
 }
 
 export async function inspectMembers(workspace: Workspace, members: readonly Member[]): Promise<Inspection> {
-  const { dir, runtime } = workspace;
-  if ((await runtime.driver.manager(dir)) === 'user')
+  const { dirState, runtime } = workspace;
+  if ((await runtime.driver.manager(dirState)) === 'user')
     return {
       members: members.map((member) => ({ member, present: member, isRunning: false, state: 'unreachable' })),
       data: undefined,
@@ -74,10 +74,10 @@ export class ClusterObserver {
 
   async observe(): Promise<ObservedCluster> {
     const workspace = this.#workspace;
-    const { plan, dir, now } = workspace;
+    const { plan, dir, dirState, now } = workspace;
     this.#inspection = await inspectMembers(workspace, plan.members);
     const { members, data } = this.#inspection;
-    const abandoned = await readAbandonedHosts(plan, dir, now());
+    const abandoned = await readAbandonedHosts(plan, dirState, now());
     this.#otherAddresses = abandoned;
     const reachable = members.filter(({ state }) => state !== 'unreachable').map(({ present }) => present);
     const expired = data === undefined ? [] : await findExpiredCertificates(workspace, reachable);
@@ -99,7 +99,7 @@ export class ClusterObserver {
       expired,
       abandoned: abandoned.map(peerUrl),
       isRestoring: await isReplacingData(dir),
-      mustRaiseRevision: (await readRestoreRecord(dir))?.revisionPending === true,
+      mustRaiseRevision: (await readRestoreRecord(dirState))?.revisionPending === true,
     };
   }
 

@@ -90,15 +90,15 @@ export interface Amendment {
  * @throws {@link WizardError} `plan-refused` if the choices would make the plan invalid.
  */
 export async function findAmendment(workspace: Workspace, replacements: MemberReplacements): Promise<Amendment> {
-  const { plan, dir } = workspace;
-  const awaited = await membersAwaitingRebuild(plan, dir);
+  const { plan, dir, dirState } = workspace;
+  const awaited = await membersAwaitingRebuild(plan, dirState);
   const all = new Map([...awaited.map((member) => [member.name, member] as const), ...replacements]);
   const target = await previewPlanEdit(workspace, replacementEdit(all));
   await requireIssuable(dir, plan, target, workspace.now());
   const added = target.members.filter(({ name }) => !plan.members.some((member) => member.name === name));
   const moved = await findMovedHosts(workspace, replacements, target);
   const amended = new Map([...added, ...moved].map((member) => [member.name, member]));
-  const portal = plan.portal?.member && (await rebuildStateSection.read(dir))?.portal;
+  const portal = plan.portal?.member && (await rebuildStateSection.read(dirState))?.portal;
   const edit = replacementEdit(
     amended,
     added.map(({ name }) => name),

@@ -30,10 +30,10 @@ async function continueReplacement(
   member: Member,
   options: MembershipOptions,
 ): Promise<JoinOutcome | undefined> {
-  const { plan, dir, runtime, report } = workspace;
+  const { plan, dirState, runtime, report } = workspace;
   const { name } = member;
   const planned = plan.members.find((each) => each.name === name && clientUrl(each) === clientUrl(member));
-  if (planned === undefined || (await runtime.driver.manager(dir)) !== 'user') return undefined;
+  if (planned === undefined || (await runtime.driver.manager(dirState)) !== 'user') return undefined;
   const { list = [], serving } = await observeLiveMembers(workspace);
   const entry = matchMembers([member], list).entries.get(name);
   if (entry === undefined || !hasPeerUrlOf(entry, member)) return undefined;
@@ -63,7 +63,7 @@ interface ReplaceOptions extends MembershipOptions, Pick<RecoveryRequest, 'revie
  */
 export const replaceMember = (given: Workspace, member: Member, options: ReplaceOptions): Promise<JoinOutcome> =>
   withMembershipLock(given, async (workspace) => {
-    const { plan, dir, runtime } = workspace;
+    const { plan, dirState, runtime } = workspace;
     if (plan.members.some(({ name, host }) => name === member.name && host !== member.host))
       rejectPortalHostRemoval(plan, member.name);
     if (await areMembersOnlyPlanned(workspace))
@@ -80,5 +80,5 @@ export const replaceMember = (given: Workspace, member: Member, options: Replace
       onlyNamed: true,
       findBackup: () => assert.fail('a replacement restores no backup'),
     });
-    return (await runtime.driver.manager(dir)) !== 'user' ? 'voter' : 'waits-for-start';
+    return (await runtime.driver.manager(dirState)) !== 'user' ? 'voter' : 'waits-for-start';
   });

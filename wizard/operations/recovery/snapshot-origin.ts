@@ -44,7 +44,7 @@ function wasSavedHere({ plan, dir }: Workspace, path: string): boolean {
  * @throws {@link ClusterError} if the snapshot is damaged.
  */
 export async function findOrigin(workspace: Workspace, file: string, path: string): Promise<OriginFinding> {
-  const { plan, dir, now, signal } = workspace;
+  const { plan, dirState, now, signal } = workspace;
   const { name } = plan.cluster;
   const fileName = backupName(plan, path);
   const foreign = (why: string): OriginFinding => ({
@@ -53,14 +53,14 @@ export async function findOrigin(workspace: Workspace, file: string, path: strin
   });
   const { values } = await readSnapshotRange(file, upkeepPrefix, { signal });
   const stamp = parseBackupStamp(values.get(backupStampKey(name)));
-  const identified = await identifyOrigin(dir, file, stamp);
+  const identified = await identifyOrigin(dirState, file, stamp);
   if (identified === 'foreign')
-    return (await isForeignStamp(dir, stamp))
+    return (await isForeignStamp(dirState, stamp))
       ? { origin: 'foreign', warning: describeForeignBackup(name, fileName) }
       : foreign('it has another identity');
   if (identified === 'own' || stamp?.authority !== undefined || wasSavedHere(workspace, path)) return { origin: 'own' };
   const stored = readSnapshotMembers(file).flatMap(({ peerUrls }) => peerUrls);
-  const known = [...plan.members, ...(await readAbandonedHosts(plan, dir, now()))];
+  const known = [...plan.members, ...(await readAbandonedHosts(plan, dirState, now()))];
   const shared = known.filter((member) => stored.includes(peerUrl(member)));
   if (shared.length === 0 && stored.length > 0) return foreign(`its members are at ${stored.join(', ')}`);
   const hasOwnHosts = shared.some(({ host }) => !isLoopback(host));
@@ -73,12 +73,12 @@ const ownPrefixes = ['/quorate/', 'quorate/'];
 
 /** False if the cluster has never had a key besides Quorate's own, or if its data is known to be lost. */
 export function mayHaveKeys(workspace: Workspace): Promise<boolean> {
-  const { plan, dir, runtime, signal } = workspace;
+  const { plan, dirState, runtime, signal } = workspace;
   const sources = { serving: plan.members, findDisks: () => findMemberDisks(workspace) };
   return withPresentData(workspace, sources, async (present) => {
     if (present !== undefined) return present.source === 'lagging' || hasHadKeys(present.file, ownPrefixes, signal);
     // Quorate can't see the disks of members that another tool starts.
-    if ((await runtime.driver.manager(dir)) === 'user') return !isEarly(await readStage(workspace));
+    if ((await runtime.driver.manager(dirState)) === 'user') return !isEarly(await readStage(workspace));
     return (await inspectMembers(workspace, plan.members)).members.some(({ state }) => state === 'unreachable');
   });
 }

@@ -15,16 +15,19 @@ export async function findUnfinishedRecovery(
   workspace: Workspace,
   absent: readonly string[] = [],
 ): Promise<string | undefined> {
-  const { plan, dir, signal, now, runtime } = workspace;
-  if ((await runtime.driver.manager(dir)) === 'user') return undefined;
-  const returned = await findResponders({ plan, dir, signal }, await readAbandonedHosts(plan, dir, now()));
+  const { plan, dir, dirState, signal, now, runtime } = workspace;
+  if ((await runtime.driver.manager(dirState)) === 'user') return undefined;
+  const returned = await findResponders(
+    { plan, dir, dirState, signal },
+    await readAbandonedHosts(plan, dirState, now()),
+  );
   if (returned.length > 0)
     return `hosts that were given up are back, and serve clients: ${returned.map(({ member }) => member.host).join(', ')}`;
   if (await isReplacingData(dir)) return 'a restore was interrupted';
   if (absent.length > 0) return describeAbsentMembers(absent);
-  if ((await readRestoreRecord(dir))?.revisionPending === true)
+  if ((await readRestoreRecord(dirState))?.revisionPending === true)
     return 'an interrupted recovery has not raised the revision';
-  const awaited = (await membersAwaitingRebuild(plan, dir)).map(({ name }) => name);
+  const awaited = (await membersAwaitingRebuild(plan, dirState)).map(({ name }) => name);
   return awaited.length === 0 ? undefined : `an interrupted recovery has taken ${awaited.join(', ')} out of the plan`;
 }
 

@@ -50,7 +50,7 @@ export interface AccessOutcome extends Pick<RestoredAccess, 'leftOut' | 'without
 }
 
 /** Hashes the passwords that DIR has in clear. A kit whose password file is missing is left out. */
-async function hashKitPasswords({ plan, dir }: Workspace): Promise<ReadonlyMap<string, string>> {
+async function hashKitPasswords({ plan, dir, dirState }: Workspace): Promise<ReadonlyMap<string, string>> {
   const hashes = new Map(kitUsersOf(plan).flatMap(({ name, password }) => (password ? [] : [[name, '']])));
   await mapConcurrent(
     usersOf(plan).filter(({ password }) => password),
@@ -59,7 +59,7 @@ async function hashKitPasswords({ plan, dir }: Workspace): Promise<ReadonlyMap<s
       if (password) hashes.set(name, await hashPassword(password));
     },
   );
-  const login = await adoptedLogin.read(dir);
+  const login = await adoptedLogin.read(dirState);
   if (login !== undefined) hashes.set(login.user, await hashPassword(login.password));
   return hashes;
 }
@@ -70,28 +70,28 @@ async function readFacts(
   histories: readonly AccessHistory[],
   options: AccessOptions,
 ): Promise<RestoreFacts> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   const now = workspace.now();
-  const known = await synchronizeHistory(await withExistingPortal(plan, dir), dir);
+  const known = await synchronizeHistory(await withExistingPortal(plan, dir), dirState);
   // The snapshot and the present data may be newer than DIR's last contact with the portal.
   const history = histories.reduce((all, each) => mergeHistories(all, each), known.history);
   return {
     ...(await readDirFacts(workspace, history, now)),
     ...options,
-    plan: planFacts(plan.access, await readDeclaredAccessWith(dir, plan.access)),
+    plan: planFacts(plan.access, await readDeclaredAccessWith(dirState, plan.access)),
     isLogCurrent: known.hasJournal,
     history,
     now,
     revision: snapshot.revision,
-    keepsDirectGrants: await isAdopted(dir),
+    keepsDirectGrants: await isAdopted(dirState),
     kitPasswords: await hashKitPasswords(workspace),
-    recordedPasswords: byName(await readRecordedPasswords(dir)),
+    recordedPasswords: byName(await readRecordedPasswords(dirState)),
   };
 }
 
 /** Whether data without auth gets it. Like `canEnableAuth`, this locks out no client that has worked so far. */
-async function enablesAuth({ plan, dir }: Workspace, isKubernetes: boolean): Promise<boolean> {
-  if (await isAdopted(dir)) return expectsAuth(plan, dir);
+async function enablesAuth({ plan, dirState }: Workspace, isKubernetes: boolean): Promise<boolean> {
+  if (await isAdopted(dirState)) return expectsAuth(plan, dirState);
   return hasApiServerUser(plan) || !isKubernetes;
 }
 
@@ -165,7 +165,7 @@ export async function findPresentAccess(
   found: PresentData | undefined,
   { isKubernetes, ...options }: AccessOptions & { readonly isKubernetes: boolean },
 ): Promise<PresentAccess> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir, dirState, signal } = workspace;
   const portal = await findExistingPortalFolder(plan, dir);
   const seal = portal === undefined ? undefined : await deriveRecordKey(portal);
   const snapshot = await readSnapshotAccess(file, recordsPrefix, { signal });
@@ -177,7 +177,8 @@ export async function findPresentAccess(
   const current = present && (await accessIn(workspace, facts, present, seal));
   const access = current === undefined ? correctedAccess(facts, old) : continuedAccess(facts, old, current);
   const { users, roles, values } = toReplacement(access, old, sources, seal);
-  const identity = (await readIdentityRole(dir)) ?? found?.access.roles.find(({ name }) => isIdentityRole(name))?.name;
+  const identity =
+    (await readIdentityRole(dirState)) ?? found?.access.roles.find(({ name }) => isIdentityRole(name))?.name;
   return {
     snapshot,
     replacement: {

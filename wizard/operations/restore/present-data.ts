@@ -53,10 +53,10 @@ async function readRunning(
   members: readonly Member[],
   path: string,
 ): Promise<PresentData | undefined> {
-  const { plan, dir, signal, report } = workspace;
+  const { plan, dirState, signal, report } = workspace;
   if (members.length === 0) return undefined;
   try {
-    return await withRootClient({ ...plan, members }, dir, async (client) => {
+    return await withRootClient({ ...plan, members }, dirState, async (client) => {
       const { endpoint, hasLeader } = await chooseSnapshotSource(client, signal);
       report.progress('saving the data of the running cluster');
       await saveSnapshot({ client, endpoint, path, force: false, signal, progress: () => {} });
@@ -145,7 +145,7 @@ async function readPresentData(
   { serving, findDisks }: DataSources,
   folder: string,
 ): Promise<PresentData | undefined> {
-  const { dir } = workspace;
+  const { dir, dirState } = workspace;
   const running = await readRunning(workspace, serving, join(folder, 'running.db'));
   // Without auth, a running cluster may have been started only to be restored.
   const isComplete = running?.source === 'running';
@@ -155,7 +155,7 @@ async function readPresentData(
   }
   const found = isComplete ? running : ((await readDisks(workspace, await findDisks(), folder)) ?? running);
   // The survivor of an interrupted recovery is a cluster of its own, and so a majority.
-  const isSurvivor = (await readRestoreRecord(dir))?.revisionPending === true;
+  const isSurvivor = (await readRestoreRecord(dirState))?.revisionPending === true;
   return found && isSurvivor ? { ...found, source: 'lagging' } : found;
 }
 

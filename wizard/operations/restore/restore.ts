@@ -2,6 +2,7 @@ import { open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { SnapshotRestoreOptions, SnapshotRestoreResult, SnapshotSummary } from '#cluster/snapshots';
 import { ensureFolder, syncFolder } from '#pki';
+import type { DirState } from '../../dir/dir-state.ts';
 import { restoredFolder } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
 import { type RestoreRecord, readRestoreRecord, writeRestoreRecord } from '../../dir/restore-record.ts';
@@ -123,7 +124,7 @@ async function prepare(
   const asked = { origin, keepsUsers, isKubernetes: found.hasPrefix };
   const { snapshot, replacement, outcome } = await findPresentAccess(workspace, file, present, asked);
   const revision = found.revision + Math.min(1, replacement.values.size);
-  const highest = Math.max((await readRestoreRecord(workspace.dir))?.revision ?? 0, present?.access.revision ?? 0);
+  const highest = Math.max((await readRestoreRecord(workspace.dirState))?.revision ?? 0, present?.access.revision ?? 0);
   const bump = options.bump ?? defaultBump + Math.max(0, highest - revision);
   // A signed token is valid unless the auth revision has passed it, and a lost cluster's may have been any number.
   const authRevision = Math.max(replacement.authRevision + 1, revision + bump);
@@ -157,11 +158,11 @@ async function keepReplaced(
 }
 
 /** Takes back the record of a restore that has replaced no data, and deletes the snapshot that it has kept. */
-export async function forgetRestore(dir: string, before: RestoreRecord | undefined): Promise<void> {
-  const kept = (await readRestoreRecord(dir))?.replaced;
-  await writeRestoreRecord(dir, before);
+export async function forgetRestore(dirState: DirState, before: RestoreRecord | undefined): Promise<void> {
+  const kept = (await readRestoreRecord(dirState))?.replaced;
+  await writeRestoreRecord(dirState, before);
   if (kept !== undefined && kept !== before?.replaced)
-    await rm(join(dir, dirname(kept)), { recursive: true, force: true });
+    await rm(join(dirState.dir, dirname(kept)), { recursive: true, force: true });
 }
 
 function layoutOf({ cluster, members }: Plan, folderOf: (member: Member) => string): RestoreLayout {
@@ -181,9 +182,9 @@ async function restoreRecorded(
   layout: RestoreLayout,
   options: ClusterRestoreOptions,
 ): Promise<RestoreResult> {
-  const { plan, dir, now, runtime } = workspace;
+  const { plan, dir, dirState, now, runtime } = workspace;
   const { withPresentData } = await import('./present-data.ts');
-  const before = await readRestoreRecord(dir);
+  const before = await readRestoreRecord(dirState);
   const at = now().toISOString();
   const found = await summarize(options);
   const { order, summary, access, replaced } = await withPresentData(workspace, options, async (present) => ({
@@ -191,7 +192,7 @@ async function restoreRecorded(
     replaced: present && (await keepReplaced(workspace, present, before)),
   }));
   const revision = summary.revision + order.bump;
-  await writeRestoreRecord(dir, {
+  await writeRestoreRecord(dirState, {
     revision: Math.max(before?.revision ?? 0, revision),
     restoredRevision: revision,
     at,
@@ -202,7 +203,7 @@ async function restoreRecorded(
   const replacesAll = canStartMembers(runtime.driver);
   const whole = { ...layout, ...order, ...(replacesAll && { supersedesAt: now() }) };
   const created = await restore(plan.cluster.engine, whole, summary, options).catch(async (error: unknown) => {
-    await forgetRestore(dir, before);
+    await forgetRestore(dirState, before);
     throw error;
   });
   const result = { ...created, access, replaced: replaced && join(dir, replaced) };
@@ -230,7 +231,7 @@ export async function stageRestore(workspace: Workspace, options: ClusterRestore
  */
 export const restoreAllMembers = (workspace: Workspace, options: ClusterRestoreOptions): Promise<RestoreResult> =>
   withLock(workspace.dir, { signal: options.signal }, async () => {
-    const { plan, dir, now, engine, runtime } = workspace;
+    const { plan, dir, dirState, now, engine, runtime } = workspace;
     if (runtime.driver.kind !== 'local') return stageRestore(workspace, options);
     const { data } = runtime.driver;
     await data.requireEmpty(dir);
@@ -238,8 +239,8 @@ export const restoreAllMembers = (workspace: Workspace, options: ClusterRestoreO
     const result = await restoreRecorded(workspace, layout, options);
     const folder = result.targets[0]?.dataDir ?? '';
     await deleteRestoredData(dir);
-    await recordRestoredData({ ...options, dir, now, engine }, folder);
-    await data.recordAddresses(dir);
+    await recordRestoredData({ ...options, dirState, now, engine }, folder);
+    await data.recordAddresses(dirState);
     await requireReadableData(engine, folder, await engine.localVersion());
     return result;
   });

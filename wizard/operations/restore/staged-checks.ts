@@ -19,7 +19,7 @@ const restoreAgain = (what: string): WizardError =>
   });
 
 /** @throws {@link WizardError} `files-refused` if the data is for the other engine, or its access is outdated. */
-export async function checkStagedData({ plan, dir }: Workspace): Promise<void> {
+export async function checkStagedData({ plan, dir, dirState }: Workspace): Promise<void> {
   const folder = join(dir, restoredFolder);
   for (const member of plan.members) {
     const data = join(folder, member.name);
@@ -27,7 +27,7 @@ export async function checkStagedData({ plan, dir }: Workspace): Promise<void> {
       throw restoreAgain(`${data} was restored for the other engine: the plan says engine: ${plan.cluster.engine}`);
   }
   if (!(await pathExists(folder)) || (await isReplacingData(dir))) return;
-  const since = (await readRestoreRecord(dir))?.at;
+  const since = (await readRestoreRecord(dirState))?.at;
   const history = await openHistoryFile(dir).read();
   if (since === undefined || history.some(({ kind, at }) => at > since && endingKinds.includes(kind)))
     throw restoreAgain(`users or roles may have changed since ${folder} was created`);

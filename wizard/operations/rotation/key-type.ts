@@ -7,8 +7,8 @@ import type { Workspace } from '../../members/workspace.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 
 /** Refuses a change to ML-DSA keys if a running member does not accept that signature algorithm from clients. */
-export async function requireKeyTypeSupport({ plan, dir, signal }: Workspace): Promise<void> {
-  if (!isMlDsa(plan.pki.keyType) || (await isStopped(plan, dir))) return;
+export async function requireKeyTypeSupport({ plan, dirState, signal }: Workspace): Promise<void> {
+  if (!isMlDsa(plan.pki.keyType) || (await isStopped(plan, dirState))) return;
   const unable: string[] = [];
   for (const { name, host, clientPort: port } of plan.members) {
     const { signatureAlgorithms = [] } = await tlsHandshake({ endpoint: { host, port }, signal });

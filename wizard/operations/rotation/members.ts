@@ -49,8 +49,8 @@ export async function requireUniformState(workspace: Workspace): Promise<'runnin
  * member that would then load other settings too, such as a new `pki.peerDomain`.
  */
 export async function requireRestartableMembers(workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime, engine } = workspace;
-  if (engine.reloadsCa || (await runtime.driver.manager(dir)) === 'user') return;
+  const { plan, dirState, runtime, engine } = workspace;
+  if (engine.reloadsCa || (await runtime.driver.manager(dirState)) === 'user') return;
   if ((await stoppedMembers(workspace)).length > 0) return;
   const scopes = new Set<ChangeScope>(['certificates']);
   const request = { members: plan.members, scopes, restart: 'certificates' } as const;
@@ -98,9 +98,9 @@ export async function waitForReload(
  * revocations only for new connections, and only a change of its CA file causes another restart.
  */
 export async function closeOldConnections(workspace: Workspace): Promise<void> {
-  const { dir, runtime, report, engine } = workspace;
+  const { dirState, runtime, report, engine } = workspace;
   if (engine.closesRevokedConnections) return;
-  if ((await runtime.driver.manager(dir)) !== 'user' && (await restartMembers(workspace))) return;
+  if ((await runtime.driver.manager(dirState)) !== 'user' && (await restartMembers(workspace))) return;
   leaveStep(report, 'restart the members one at a time: etcd keeps connections that were opened with the old CA');
 }
 

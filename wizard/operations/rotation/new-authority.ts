@@ -27,6 +27,7 @@ import {
   requireSuccessor,
 } from '../../certificates/ca-checks.ts';
 import type { PassphraseSource } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { nextPkiFolder, requestedPkiFolder } from '../../dir/layout.ts';
 import { moveWithinDir } from '../../dir/rotation-stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -37,6 +38,7 @@ import { command } from '../../util/errors/hints.ts';
 export interface NewAuthorityOptions {
   readonly plan: Plan;
   readonly dir: string;
+  readonly dirState: DirState;
   readonly now: () => Date;
   readonly passphrases: PassphraseSource;
   /** The new CA. If it is absent, the CA from `cert ca-request` is used, or else a CA is created. */
@@ -57,7 +59,7 @@ export type InstallNextCa = () => Promise<readonly string[]>;
  * @returns A function that installs the CA.
  */
 export async function prepareNextCa(options: NewAuthorityOptions): Promise<InstallNextCa> {
-  const { plan, dir, supplied, confirmWarnings } = options;
+  const { plan, dir, dirState, supplied, confirmWarnings } = options;
   const existing = await readSigningCa(dir);
   if (supplied !== undefined) return prepareSupplied(options, supplied);
   const requested = await authorityState(join(dir, requestedPkiFolder));
@@ -67,7 +69,7 @@ export async function prepareNextCa(options: NewAuthorityOptions): Promise<Insta
   const { root, ...wanted } = authorityArtifact(plan);
   if (root === 'elsewhere') throw offlineRoot();
   requireOtherTokenKey(wanted.key, existing.keyUri);
-  if (options.selfSigned !== true) await refuseLeavingCompanyCa(dir, existing);
+  if (options.selfSigned !== true) await refuseLeavingCompanyCa(dirState, existing);
   await confirmWarnings([]);
   return async () => [`created the new CA ${await createNextAuthority(options, wanted, root)}`];
 }

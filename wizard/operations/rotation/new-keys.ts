@@ -13,10 +13,10 @@ import { withResource } from '../../util/resources.ts';
  * Reissues the certificates in DIR/issued with new keys. It skips those that are revoked or already from the new CA.
  */
 export async function reissueAdHocCertificates(workspace: Workspace): Promise<void> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, dirState, now } = workspace;
   const authority = await authorityState(join(dir, pkiFolder));
   if (authority.state !== 'whole') return;
-  const listed = (await listCertificates(plan, dir)).filter(({ artifact }) =>
+  const listed = (await listCertificates(plan, dirState)).filter(({ artifact }) =>
     artifact.path.startsWith(issuedFolder('')),
   );
   return withResource(new ArtifactRunContext(workspace), async (run) => {

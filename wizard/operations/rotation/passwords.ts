@@ -76,9 +76,9 @@ export async function replaceLeakedPasswordFiles({ plan, dir }: Workspace): Prom
 }
 
 /** Sets the passwords in the store to those in the client kits, and reports each change. */
-export async function setPasswords({ plan, dir, signal, report }: Workspace): Promise<void> {
-  const lines = await withRootClient(plan, dir, async ({ auth }) =>
-    updatePasswords(auth, await findPasswordDifferences(auth, usersOf(plan), dir, signal), dir, signal),
+export async function setPasswords({ plan, dir, dirState, signal, report }: Workspace): Promise<void> {
+  const lines = await withRootClient(plan, dirState, async ({ auth }) =>
+    updatePasswords(auth, await findPasswordDifferences(auth, usersOf(plan), dir, signal), dirState, signal),
   );
   for (const line of lines) report.say(line);
 }

@@ -44,8 +44,8 @@ function writableRanges(plan: Plan, user: User) {
 }
 
 /** Finds the Patroni clusters of these users that have a leader and are not paused, as `NAMESPACE/SCOPE/`. */
-function findUnpausedScopes({ plan, dir, signal }: Workspace, users: readonly User[]): Promise<readonly string[]> {
-  return withRootClient(plan, dir, async (client) => {
+function findUnpausedScopes({ plan, dirState, signal }: Workspace, users: readonly User[]): Promise<readonly string[]> {
+  return withRootClient(plan, dirState, async (client) => {
     const ranges = users.flatMap((user) => writableRanges(plan, user));
     const keys = new Set(await readKeysInRanges(client, ranges, signal));
     const scopes = [...keys].flatMap((key) => /^(.*\/)initialize$/.exec(key)?.[1] ?? []);

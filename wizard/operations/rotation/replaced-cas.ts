@@ -17,7 +17,13 @@ import type { Workspace } from '../../members/workspace.ts';
  * Safe to repeat.
  * @returns The folders of the revoked CAs.
  */
-export async function revokeReplacedCas({ plan, dir, passphrases, now }: Workspace): Promise<readonly string[]> {
+export async function revokeReplacedCas({
+  plan,
+  dir,
+  dirState,
+  passphrases,
+  now,
+}: Workspace): Promise<readonly string[]> {
   const root = rootOf(await readSigningCa(dir));
   const replaced = (await readKnownChains(dir)).filter(
     (each) => each.folder !== pkiFolder && each.issuers.length > 0 && haveSameKey(rootOf(each), root),
@@ -34,7 +40,7 @@ export async function revokeReplacedCas({ plan, dir, passphrases, now }: Workspa
     ]);
     await withDirLedger({ dir }, (ledger) => ledger.revoke([...serials], 'superseded', now()));
   }
-  await syncRevocationsBetweenCas({ plan, dir, passphrases, now: now() }, false);
+  await syncRevocationsBetweenCas({ plan, dir, dirState, passphrases, now: now() }, false);
   return replaced.map(({ folder }) => folder);
 }
 

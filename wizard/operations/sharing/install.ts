@@ -9,6 +9,7 @@ import { desiredArtifacts } from '../../artifacts/desired.ts';
 import { handlerOf } from '../../artifacts/kinds.ts';
 import { ancestorsAfter, type CopyLineage, compareCopies, isSupersededBy } from '../../dir/copy-lineage.ts';
 import { describeDirCopy } from '../../dir/dir-copy.ts';
+import { onDisk } from '../../dir/dir-state.ts';
 import { kitsFolder, pkiFolder, retiredPath, runFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { mergeUpkeepResults } from '../../dir/upkeep-record.ts';
@@ -53,7 +54,7 @@ async function unpack(
   const name = describeDirCopy(header);
   await unpackStream(decryptStream(Readable.from([ciphertext]), identity, `${name},`), folder);
   // Prefer the unpacked state to the header, which may lack the ID.
-  return { folder, name, lineage: (await readLastDirCopy(folder)) ?? header };
+  return { folder, name, lineage: (await readLastDirCopy(onDisk(folder))) ?? header };
 }
 
 /**
@@ -81,7 +82,7 @@ async function absorb(session: Session, kept: Version, others: readonly Version[
   const ancestors = ancestorsAfter([kept, ...others].map(({ lineage }) => lineage)).filter(
     (id) => id !== kept.lineage.id,
   );
-  await lastDirCopySection.update(kept.folder, (last) => last && { ...last, ancestors });
+  await lastDirCopySection.update(onDisk(kept.folder), (last) => last && { ...last, ancestors });
   return serials.flat();
 }
 
@@ -112,10 +113,10 @@ async function replaceSharedFiles({ dir, now }: Session, source: string): Promis
 }
 
 async function installUnpacked(session: Session, copies: readonly Version[]): Promise<PullResult> {
-  const { dir } = session;
+  const { dir, dirState } = session;
   const [newest, ...rivals] = copies;
   assert(newest);
-  const last = await readLastDirCopy(dir);
+  const last = await readLastDirCopy(dirState);
   const own = { folder: dir, name: dir, lineage: last ?? { sequence: 0 } };
   const relations = copies.map(({ lineage }) => compareCopies(own.lineage, lineage));
   if (relations.every((relation) => relation === 'ahead')) {

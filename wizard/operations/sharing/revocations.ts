@@ -8,6 +8,7 @@ import { recordRemovalOfAdoptedUsers } from '../../dir/adoption.ts';
 import { withDirLedgers } from '../../dir/authority.ts';
 import { readCrlSummary } from '../../dir/authority-history.ts';
 import { readCompromisedKeys } from '../../dir/compromised-keys.ts';
+import { onDisk } from '../../dir/dir-state.ts';
 import { pkiFolder } from '../../dir/layout.ts';
 import { draftPlan, noEdit } from '../../dir/plan-draft.ts';
 import type { Session } from '../../dir/session.ts';
@@ -58,10 +59,10 @@ export async function mergeRevocations(session: Session, source: string, target:
   const present = (await readRevocations(target, session)).entries;
   const missing = new Map([...entries].filter(([serial]) => !present.has(serial)));
   if (missing.size === 0) return [];
-  const { plan } = await draftPlan({ dir: target }, noEdit);
+  const { plan } = await draftPlan({ dir: target, dirState: onDisk(target) }, noEdit);
   const now = session.now();
   await updateCrl(
-    { dir: target, plan, now, passphrases: session.passphrases },
+    { dir: target, dirState: onDisk(target), plan, now, passphrases: session.passphrases },
     async ({ ledger, certificate }) => {
       await ledger.adoptRevocations(missing);
       // Hosts may have the CRL of `source`, and would reject a CRL with a lower number.
@@ -70,8 +71,10 @@ export async function mergeRevocations(session: Session, source: string, target:
     },
     true,
   );
-  const unconfirmed = (await readUnconfirmedRevocations(source, now)).filter(({ serial }) => missing.has(serial));
-  await updateUnconfirmedRevocations(target, now, (own) => [...unconfirmed, ...own]);
+  const unconfirmed = (await readUnconfirmedRevocations(onDisk(source), now)).filter(({ serial }) =>
+    missing.has(serial),
+  );
+  await updateUnconfirmedRevocations(onDisk(target), now, (own) => [...unconfirmed, ...own]);
   return [...missing.keys()];
 }
 
@@ -80,15 +83,15 @@ export async function mergeRevocations(session: Session, source: string, target:
  * @returns The removed users that `target` still has. They are left alone, because the name may have been reused.
  */
 export async function mergeRemovedUsers(source: string, target: string): Promise<readonly string[]> {
-  const from = await recordedRoster(source);
-  const to = await recordedRoster(target);
+  const from = await recordedRoster(onDisk(source));
+  const to = await recordedRoster(onDisk(target));
   if (from === undefined || to === undefined) return [];
   const missing = from.removed.filter(({ name }) => !from.users.some((user) => user.name === name));
   const current = missing.filter(({ name }) => to.users.some((user) => user.name === name));
   const added = missing.filter((user) => !current.includes(user) && !to.removed.some(({ name }) => name === user.name));
-  await writeRoster(target, { ...to, removed: [...to.removed, ...added] });
+  await writeRoster(onDisk(target), { ...to, removed: [...to.removed, ...added] });
   await recordRemovalOfAdoptedUsers(
-    target,
+    onDisk(target),
     added.map(({ name }) => name),
   );
   return current.map(({ name }) => name);

@@ -4,6 +4,7 @@
 import { byName } from '../../access/desired/facts.ts';
 import { openHistoryFile } from '../../access/history/file.ts';
 import { type HistorySummary, summarizeHistory, unloggedUser } from '../../access/history/log.ts';
+import { onDisk } from '../../dir/dir-state.ts';
 import type { PlanEdit } from '../../dir/plan-draft.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
 import { editPlan } from '../../dir/plan-write.ts';
@@ -78,15 +79,15 @@ function findInRoles(kept: Plan, discarded: Plan, log: HistorySummary): Withdraw
  */
 export async function mergeWithdrawals({ now }: Session, source: string, target: string): Promise<readonly string[]> {
   // A pull also repairs a DIR whose files are damaged.
-  const discarded = await readAppliedPlan(source).catch(() => undefined);
+  const discarded = await readAppliedPlan(onDisk(source)).catch(() => undefined);
   const events = await openHistoryFile(source)
     .read()
     .catch(() => []);
-  const kept = await readAppliedPlan(target);
+  const kept = await readAppliedPlan(onDisk(target));
   if (discarded === undefined || kept === undefined) return [];
   const log = summarizeHistory(await openHistoryFile(target).merge(events));
   const found = [...findInUsers(kept, discarded, log), ...findInRoles(kept, discarded, log)];
   const editAll: PlanEdit = (text) => found.reduce((edited, { edit }) => edit(edited), text);
-  if (found.length > 0) await editPlan({ dir: target, now, isUrgent: true }, editAll);
+  if (found.length > 0) await editPlan({ dir: target, dirState: onDisk(target), now, isUrgent: true }, editAll);
   return found.map(({ subject }) => subject);
 }

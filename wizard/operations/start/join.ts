@@ -60,13 +60,13 @@ export async function joinAddedMembers(
 }
 
 async function joinOne(workspace: Workspace, member: Member, release: ReleaseOptions): Promise<Join> {
-  const { plan, dir, signal, report } = workspace;
-  const initialCluster = await withRootClient(withoutMembers(workspace, [member]).plan, dir, async (client) => {
+  const { plan, dirState, signal, report } = workspace;
+  const initialCluster = await withRootClient(withoutMembers(workspace, [member]).plan, dirState, async (client) => {
     await addLearner(client, member, waitOptions(workspace));
     return initialClusterFor(member, await client.memberList({ signal }));
   });
   // Revocations have to reach the member from now on, even if the rest of the apply fails.
-  if (!(await readAppliedPlan(dir))?.members.some(({ name }) => name === member.name))
+  if (!(await readAppliedPlan(dirState))?.members.some(({ name }) => name === member.name))
     await amendRecord(workspace, (text) => withMember(text, member));
   const members = plan.members.map((each) => (each.name === member.name ? member : each));
   const scopes = new Set<ChangeScope>(['certificates', 'settings', 'membership']);
@@ -77,7 +77,7 @@ async function joinOne(workspace: Workspace, member: Member, release: ReleaseOpt
   const failed = rollout.facts.filter(({ failure }) => failure !== undefined);
   const error = incompleteRolloutError(failed, blockedSteps(rollout, scopes), retryHint(failed));
   if (error !== undefined) throw error;
-  await withRootClient(plan, dir, (client) => promoteLearner(client, member, waitOptions(workspace)));
+  await withRootClient(plan, dirState, (client) => promoteLearner(client, member, waitOptions(workspace)));
   report.done(`${member.name} has joined the cluster as a voter`);
   return { ...rollout, driver };
 }

@@ -3,6 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import { readRecord } from '../../dir/applied-plan.ts';
+import { loadDirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { restartRecord } from '../../dir/pid-files.ts';
 import { validPlan, withPendingEdits } from '../../dir/plan-store.ts';
@@ -13,17 +14,20 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { migrateDir } from '../migrations/dir-state.ts';
 import { before, type Step } from './context.ts';
 
-export const lockDir: Step = (context, next) => {
+/** Takes DIR's lock, and gives the later steps and the command the state that it has loaded under that lock. */
+export const lockAndLoad: Step = (context, next) => {
   const { session, call } = context;
-  return withLock(session.dir, { command: call.name, signal: session.signal }, () => next(context));
+  return withLock(session.dir, { command: call.name, signal: session.signal }, () =>
+    next({ ...context, session: { ...session, dirState: loadDirState(session.dirState) } }),
+  );
 };
 
 /** Reads the plan whose hosts the command changes. For an apply, those are the hosts of the edited plan. */
-export const loadTarget: Step = async (context, next) => {
+export const findTarget: Step = async (context, next) => {
   const { session, call } = context;
   const reader = call.applies === 'plan' ? await withPendingEdits(session).catch(() => undefined) : session;
   const target = reader && (await validPlan(reader));
-  if (target !== undefined) allowTunnels(target, session.dir);
+  if (target !== undefined) allowTunnels(target, session.dirState);
   return next({ ...context, target });
 };
 
@@ -49,6 +53,7 @@ export const refuseOutdatedCopy: Step = (context, next) => {
   if (target === undefined) return next(context);
   const options = {
     dir: session.dir,
+    dirState: session.dirState,
     signal: session.signal,
     isUrgent: session.isUrgent,
     hosts: call.hosts ?? 'check',
@@ -61,13 +66,13 @@ export const refuseOutdatedCopy: Step = (context, next) => {
 };
 
 export const migrate = before(async ({ session, target }) => {
-  if (target !== undefined) await migrateDir(session.dir);
+  if (target !== undefined) await migrateDir(session.dirState);
 });
 
 /** Gives a DIR without a record one if it can, and otherwise refuses a command that would rely on the plan. */
 export const checkRecord = before(async ({ session, call, target }) => {
   if (target === undefined || call.changesLedger) return;
-  const { state } = await readRecord(session.dir);
+  const { state } = await readRecord(session.dirState);
   if (state === 'present' || state === 'unapplied') return;
   const { restoreRecord } = await import('../migrations/applied-plan.ts');
   const error = await restoreRecord(openWorkspace(session, target));
@@ -80,7 +85,7 @@ export const checkRecord = before(async ({ session, call, target }) => {
 export const checkNames = before(async ({ session, target }) => {
   if (target?.portal === undefined) return;
   const { refuseTakenNames } = await import('../credentials/name-owner.ts');
-  await refuseTakenNames(target, session.dir, session.now());
+  await refuseTakenNames(target, session.dirState, session.now());
 });
 
 /** A member that does not start stays stopped, because the command may be the one that repairs it. */

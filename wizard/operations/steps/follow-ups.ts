@@ -1,6 +1,7 @@
 // The steps that act after a change, in the order in which they do. Each reads the plan as the command has left it.
 
 import { updateBundles } from '../../artifacts/bundles.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { owedRestartsSection } from '../../dir/owed-restarts.ts';
 import { listPendingFields, parseDirPlan, validPlan, withPendingEdits } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
@@ -17,18 +18,18 @@ import { deliverBundles, readBundleState } from '../kubernetes/bundles.ts';
 import type { Step } from './context.ts';
 
 /** A damaged state file is left to the command, which reports or repairs it. */
-const findInstallersIfReadable = (dir: string): Promise<OutdatedInstallers | undefined> =>
-  findOutdatedInstallers(dir).catch((error: unknown) => {
+const findInstallersIfReadable = (dirState: DirState): Promise<OutdatedInstallers | undefined> =>
+  findOutdatedInstallers(dirState).catch((error: unknown) => {
     if (error instanceof WizardError) return undefined;
     throw error;
   });
 
 /** Warns if the command outdates the installers in DIR. An old installer may lack a user's removal or a revocation. */
 export const watchInstallers: Step = async (context, next) => {
-  const { dir, report } = context.session;
-  const before = await findInstallersIfReadable(dir);
+  const { dirState, report } = context.session;
+  const before = await findInstallersIfReadable(dirState);
   const code = await next(context);
-  const after = await findInstallersIfReadable(dir);
+  const after = await findInstallersIfReadable(dirState);
   if (after !== undefined && after.what !== before?.what)
     report.warn(`${after.what}; delete old installers, or write them again: ${renderCommand(after.command)}`);
   return code;
@@ -38,14 +39,14 @@ export const watchInstallers: Step = async (context, next) => {
 export const rewriteBundles: Step = (context, next) =>
   next(context).finally(async () => {
     const plan = await validPlan(context.session);
-    if (plan !== undefined) await updateBundles(plan, context.session.dir);
+    if (plan !== undefined) await updateBundles(plan, context.session.dirState);
   });
 
 /** Uploads the certificates, revocation lists and files for Kubernetes that the command has changed. */
 export const uploadChanges: Step = async (context, next) => {
   const { session, call } = context;
   const bundles = await readBundleState(session.dir);
-  const upload = await prepareUpload(session.dir, await validPlan(session), {
+  const upload = await prepareUpload(session.dirState, await validPlan(session), {
     isNeeded: call.needsUpload === true,
     // For stopped hosts, a script's `apply` only writes the files.
     mayDecline: call.applies === 'plan',
@@ -81,7 +82,7 @@ export const makeOwedRestarts: Step = async (context, next) => {
   const workspace = openWorkspace(session, plan);
   if (workspace.engine.closesRevokedConnections) return code;
   // A command that needs a damaged state reports that itself.
-  const owed = (await owedRestartsSection.read(session.dir).catch(() => undefined)) ?? [];
+  const owed = (await owedRestartsSection.read(session.dirState).catch(() => undefined)) ?? [];
   const closes = call.endsAccess || owed.some(({ at }) => at >= began);
   const settles = call.onlyStops && owed.length > 0;
   if (!(closes || settles) || (await isUninstalled(workspace))) return code;
@@ -117,8 +118,8 @@ export const updatePortalPage: Step = async (context, next) => {
 
 const listWaitingEdits = (session: Session): Promise<readonly string[]> =>
   withPendingEdits(session)
-    .then(({ dir, edited }) => parseDirPlan(dir, edited?.text ?? ''))
-    .then(({ plan }) => listPendingFields({ plan, dir: session.dir }))
+    .then(({ dirState, edited }) => parseDirPlan(dirState, edited?.text ?? ''))
+    .then(({ plan }) => listPendingFields({ plan, dirState: session.dirState }))
     .catch(() => []);
 
 /** A user, role or profile that a command does not know may be in the plan file, where it waits for an apply. */

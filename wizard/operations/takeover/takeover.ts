@@ -81,9 +81,9 @@ function reportAccount(report: Reporter, { member: { name }, outcomes }: Account
  * @returns Undefined if no member still runs with its original setup.
  */
 async function planTakeover(workspace: Workspace, options: DeployOptions) {
-  const { plan, dir, report, runtime } = workspace;
+  const { plan, dirState, report, runtime } = workspace;
   if (options.onlyCertificates === true || !runtime.layout.hasMemberFiles) return undefined;
-  if ((await runtime.driver.foreignMembers(dir)).length === 0) return undefined;
+  if ((await runtime.driver.foreignMembers(dirState)).length === 0) return undefined;
   const found = await withSshPool(workspace, () => readOldMembers(workspace, options));
   if (found.length === 0) return undefined;
   const revocations = new Map(found.flatMap(({ old }) => [...old.revocations]));
@@ -115,7 +115,7 @@ async function planTakeover(workspace: Workspace, options: DeployOptions) {
  * Runs `deploy`, and takes over any adopted members. A takeover edits the plan once `review` has accepted the steps.
  */
 export async function deployWithTakeover(workspace: Workspace, options: DeployOptions): Promise<Deployment> {
-  const { dir, now } = workspace;
+  const { dirState, now } = workspace;
   const takeover = await planTakeover(workspace, options);
   if (takeover === undefined) return deploy(workspace, options);
   const run = (plan: Plan, overrides: Pick<DeployOptions, 'dryRun' | 'review'>): Promise<Deployment> => {
@@ -130,7 +130,7 @@ export async function deployWithTakeover(workspace: Workspace, options: DeployOp
     async prepare(next) {
       await unlockCa(next);
       beginWork();
-      await recordFoundCertificates(next.plan, dir, now());
+      await recordFoundCertificates(next.plan, dirState, now());
       await importRevocations(workspace, takeover.revocations);
     },
   });

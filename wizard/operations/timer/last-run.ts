@@ -1,6 +1,7 @@
 // Checks whether systemd has actually run upkeep. That can fail even though the same command works in a shell.
 
 import { existsSync } from 'node:fs';
+import type { DirState } from '../../dir/dir-state.ts';
 import type { Session } from '../../dir/session.ts';
 import { readUpkeepResults, type UpkeepResults } from '../../dir/upkeep-record.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -30,16 +31,22 @@ export function classifyTimerRun({ state, exitStatus, startedAt }: ServiceState,
   return { kind: 'ran', errors: recorded.flatMap(([task, { errors }]) => errors.map((error) => `${task}: ${error}`)) };
 }
 
-export const observeTimerRun = async (plan: Plan, dir: string): Promise<TimerRun> =>
-  classifyTimerRun(await readServiceState(plan), await readUpkeepResults(dir));
+export const observeTimerRun = async (plan: Plan, dirState: DirState): Promise<TimerRun> =>
+  classifyTimerRun(await readServiceState(plan), await readUpkeepResults(dirState));
 
 /** Has systemd run upkeep now, and returns the outcome. The caller must not hold DIR's lock. */
-export async function runTimerNow(plan: Plan, { dir, signal }: Pick<Session, 'dir' | 'signal'>): Promise<TimerRun> {
+export async function runTimerNow(
+  plan: Plan,
+  { dirState, signal }: Pick<Session, 'dirState' | 'signal'>,
+): Promise<TimerRun> {
   // Round down, because records have whole seconds. Earlier records prove nothing, since systemd may skip the service.
   const requestedAt = new Date(Math.floor(Date.now() / 1000) * 1000);
   await startService(plan);
   signal.throwIfAborted();
-  return classifyTimerRun({ ...(await readServiceState(plan)), startedAt: requestedAt }, await readUpkeepResults(dir));
+  return classifyTimerRun(
+    { ...(await readServiceState(plan)), startedAt: requestedAt },
+    await readUpkeepResults(dirState),
+  );
 }
 
 export function notRunFinding(plan: Plan, reason: string): Finding {

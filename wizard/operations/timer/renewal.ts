@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { authorityState, readCertificate } from '#pki';
 import { portalArtifacts } from '../../artifacts/portal.ts';
 import { readManagedCertificates } from '../../certificates/managed.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { pkiFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { readUpkeepResults } from '../../dir/upkeep-record.ts';
@@ -30,7 +31,7 @@ import {
   timerUnitName,
 } from './timer.ts';
 
-type Place = Pick<Session, 'dir' | 'signal'>;
+type Place = Pick<Session, 'dir' | 'dirState' | 'signal'>;
 
 const encryptedCaObstacle: Finding = {
   what: "a timer can't type the passphrase of the CA key",
@@ -66,7 +67,7 @@ async function checkScheduler(plan: Plan, dir: string): Promise<readonly Finding
  * `quorate upkeep --install`.
  */
 const findRenewalObstacles = async (plan: Plan, place: Place): Promise<readonly Finding[]> => [
-  ...((await runtimeFor(plan).driver.manager(place.dir)) === 'ssh' ? await checkUnattendedLogin(plan, place) : []),
+  ...((await runtimeFor(plan).driver.manager(place.dirState)) === 'ssh' ? await checkUnattendedLogin(plan, place) : []),
   ...((await isCaEncrypted(place.dir)) ? [encryptedCaObstacle] : []),
   ...(await checkScheduler(plan, place.dir)),
 ];
@@ -104,11 +105,11 @@ const lacksPassphrase = async (plan: Plan, dir: string): Promise<boolean> =>
   (await isCaEncrypted(dir)) && !(await timerHasPassphrase(plan));
 
 /** Returns why the installed timer does not run upkeep, now or after a logout or reboot. Undefined if it does. */
-export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding | undefined> {
+export async function findTimerProblem(plan: Plan, dirState: DirState): Promise<Finding | undefined> {
   const timer = timerUnitName(plan);
   if (!(await isTimerActive(plan))) return { what: `${timer} is not active` };
   if (!(await timerStartsAtBoot(plan))) return { what: `${timer} is not enabled, so it stops at the next reboot` };
-  const run = await observeTimerRun(plan, dir);
+  const run = await observeTimerRun(plan, dirState);
   if (run.kind === 'not run') return notRunFinding(plan, run.reason);
   return timerStopsAtLogout()
     ? { what: `${timer} runs only while you are logged in`, hint: lingerCommand() }
@@ -120,8 +121,8 @@ export async function findTimerProblem(plan: Plan, dir: string): Promise<Finding
  * take before `quorate upkeep --install`.
  */
 export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding | undefined> {
-  const { dir } = place;
-  const { hosts: lastUpload } = await readUpkeepResults(dir);
+  const { dir, dirState } = place;
+  const { hosts: lastUpload } = await readUpkeepResults(dirState);
   // Without a timer, cron or another administrator may still run upkeep. If that stops, upkeep is reported as late.
   if (!(await hasTimer(plan, dir)))
     return lastUpload === undefined || lastUpload.manualOnly ? { what: 'renewal is not scheduled' } : undefined;
@@ -132,7 +133,7 @@ export async function findRenewalGap(plan: Plan, place: Place): Promise<Finding 
       what: 'the timer stops when another administrator changes the cluster',
       hint: 'give the command your age key, as --identity FILE',
     };
-  const problem = await findTimerProblem(plan, dir);
+  const problem = await findTimerProblem(plan, dirState);
   if (problem !== undefined) return problem;
   return lastUpload?.errors.length === 0 ? undefined : (await checkUnattendedLogin(plan, place))[0];
 }
@@ -151,10 +152,12 @@ export const findTimerObstacles = async (
  * Returns the day on which the first certificate that upkeep would renew expires. It reads the certificates, because
  * some are valid for less than `pki.certDays`.
  */
-export async function firstExpiryDay(plan: Plan, dir: string): Promise<string | undefined> {
-  const held = (await readManagedCertificates(plan, dir, new Date())).filter(({ standing }) => standing !== 'revoked');
+export async function firstExpiryDay(plan: Plan, dirState: DirState): Promise<string | undefined> {
+  const held = (await readManagedCertificates(plan, dirState, new Date())).filter(
+    ({ standing }) => standing !== 'revoked',
+  );
   const portal = portalArtifacts(plan).find(({ kind }) => kind === 'client-authority');
-  const portalCa = portal && (await readCertificate(join(dir, portal.path)).catch(() => undefined));
+  const portalCa = portal && (await readCertificate(join(dirState.dir, portal.path)).catch(() => undefined));
   return [portalCa, ...held.map(({ certificate }) => certificate)]
     .flatMap((each) => each?.notAfter.toISOString().slice(0, 10) ?? [])
     .sort()[0];

@@ -26,15 +26,15 @@ import type { UpkeepJob, UpkeepTask } from './task.ts';
  * need manual renewal.
  */
 export const renewCertificates: UpkeepTask = async (job) => {
-  const { plan, dir, now, signal } = job.workspace;
-  if (await needsCaImport(plan, dir)) return reportRemaining(job);
+  const { plan, dir, dirState, now, signal } = job.workspace;
+  if (await needsCaImport(plan, dirState)) return reportRemaining(job);
   const signing = await readLimitingCa(dir, pkiFolder);
   // Nothing was issued yet.
   if (signing === undefined) return;
   const servers = await serverCaFolder(dir);
   const outgoing = servers === pkiFolder ? undefined : await readLimitingCa(dir, servers);
   await withLock(dir, { command: 'upkeep', signal }, async () => {
-    const held = await readManagedCertificates(plan, dir, now());
+    const held = await readManagedCertificates(plan, dirState, now());
     if (hasCluster(plan)) reportMissing(job, held);
     const { certificate: ca } = await readSigningCa(dir);
     const early = held.filter(
@@ -86,8 +86,18 @@ async function readLimitingCa(dir: string, folder: string): Promise<Certificate 
 
 /** Renews one certificate. A failure is reported, and does not block the others. */
 async function renewOne({ workspace, did, failed }: UpkeepJob, held: ManagedCertificate): Promise<void> {
-  const { dir, now, passphrases, signal } = workspace;
-  const options = { dir, held: [held], days: undefined, newKey: false, now, passphrases, signal, progress: () => {} };
+  const { dir, dirState, now, passphrases, signal } = workspace;
+  const options = {
+    dir,
+    dirState,
+    held: [held],
+    days: undefined,
+    newKey: false,
+    now,
+    passphrases,
+    signal,
+    progress: () => {},
+  };
   try {
     const notes = await renewManagedCertificates(options);
     did([`renewed ${held.name}`, ...notes].join('; '));

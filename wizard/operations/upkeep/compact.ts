@@ -21,9 +21,9 @@ const lastMark = new StateSection('compaction', markSchema);
 /** Compacts history older than a day, up to the revision that an earlier run recorded in `dir`. */
 export async function compactOldHistory(
   client: EtcdClient,
-  { dir, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<Session, 'dir' | 'now' | 'signal'>,
+  { dirState, now, signal, did }: Pick<UpkeepJob, 'did'> & Pick<Session, 'dirState' | 'now' | 'signal'>,
 ): Promise<void> {
-  const noted = await lastMark.read(dir);
+  const noted = await lastMark.read(dirState);
   // A mark that is dated in the future has an unknown age, so it is replaced.
   const mark = noted === undefined || isInFuture(Date.parse(noted.at), now()) ? undefined : noted;
   if (mark !== undefined && now().getTime() - Date.parse(mark.at) < dayMs) return;
@@ -33,11 +33,11 @@ export async function compactOldHistory(
   if (mark !== undefined && mark.revision <= revision && (await compactTo(client, mark.revision, signal)))
     did(`deleted the history of keys before ${mark.at}`);
   const next: Mark = { at: now().toISOString(), revision };
-  await lastMark.write(dir, next);
+  await lastMark.write(dirState, next);
 }
 
 export const compactionTask: UpkeepTask = async ({ workspace, did }) => {
-  const { plan, dir } = workspace;
+  const { plan, dirState } = workspace;
   if (plan.upkeep?.keepHistory === true || hasHostUpkeep(plan)) return;
-  return withRootClient(plan, dir, (client) => compactOldHistory(client, { ...workspace, did }));
+  return withRootClient(plan, dirState, (client) => compactOldHistory(client, { ...workspace, did }));
 };

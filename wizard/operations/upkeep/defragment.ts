@@ -18,8 +18,8 @@ export async function failOnAlarm(client: EtcdClient, signal: AbortSignal): Prom
 
 /** Defragments members that have much unused space. */
 export const defragmentationTask: UpkeepTask = async ({ workspace, did }) => {
-  const { plan, dir, signal } = workspace;
-  return withRootClient(plan, dir, async (client) => {
+  const { plan, dir, dirState, signal } = workspace;
+  return withRootClient(plan, dirState, async (client) => {
     await failOnAlarm(client, signal);
     if (hasHostUpkeep(plan)) return;
     const sparse = (await respondingMembers(client, signal)).filter(({ status }) => isFragmented(status));

@@ -12,10 +12,10 @@ const timeoutMs = 120_000;
 
 /** Revokes expired grants, and records in the history what was changed directly in the store. */
 export const revokeExpiredGrants: UpkeepTask = async ({ workspace, did, warn }) => {
-  const { plan, dir, now, signal } = workspace;
+  const { plan, dir, dirState, now, signal } = workspace;
   const options = { now: now(), isUnattended: true };
   try {
-    const { expired } = await withRootClient(plan, dir, (client) =>
+    const { expired } = await withRootClient(plan, dirState, (client) =>
       withTimeout(timeoutMs, signal, (late) =>
         syncAccessFromDir(client, { ...workspace, signal: late }, { level: 'decisions' }, options),
       ),

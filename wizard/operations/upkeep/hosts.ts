@@ -20,9 +20,9 @@ import type { UpkeepJob, UpkeepTask } from './task.ts';
  */
 export const deliverCertificates: UpkeepTask = async (job) => {
   const { workspace } = job;
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   await withLock(dir, { command: 'upkeep', signal: workspace.signal }, async () => {
-    await updateBundles(plan, dir);
+    await updateBundles(plan, dirState);
     await updateControlPlane(job);
   });
   const pending = (await pendingUploads(workspace))
@@ -34,7 +34,7 @@ export const deliverCertificates: UpkeepTask = async (job) => {
     if (uploads.length > 0)
       job.did(`uploaded certificates to the hosts of ${uploads.map(({ member }) => member).join(', ')}`);
   }
-  if ((await runtime.driver.manager(dir)) !== 'user') await checkReachable(job);
+  if ((await runtime.driver.manager(dirState)) !== 'user') await checkReachable(job);
   await checkCertificatesInUse(job);
 };
 
@@ -50,8 +50,8 @@ async function checkReachable({ workspace, failed }: UpkeepJob): Promise<void> {
 }
 
 async function updateControlPlane({ workspace, did, failed }: UpkeepJob): Promise<void> {
-  const { plan, dir } = workspace;
-  const hosts = await outdatedControlPlaneHosts(plan, dir);
+  const { plan, dirState } = workspace;
+  const hosts = await outdatedControlPlaneHosts(plan, dirState);
   if (hosts.length === 0) return;
   const { updated, withNewCa, failures } = await deliverToControlPlane(workspace, hosts);
   if (updated.length > 0) did(`uploaded the API server's certificate to ${updated.join(', ')}`);
@@ -62,7 +62,7 @@ async function updateControlPlane({ workspace, did, failed }: UpkeepJob): Promis
 /** Renews kubeadm's certificates, and reports the other certificates outside DIR that are due. */
 async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
   const { workspace } = job;
-  const { plan, dir, runtime, signal } = workspace;
+  const { plan, dir, dirState, runtime, signal } = workspace;
   const inventory = await collectInventory(workspace, { only: 'live', mayAsk: true });
   const inUse = inventory.filter(({ kind }) => ['served', 'kubeadm', 'control-plane', 'device'].includes(kind));
   const renewable =
@@ -84,7 +84,7 @@ async function checkCertificatesInUse(job: UpkeepJob): Promise<void> {
     job,
     inUse.filter(({ member }) => !renewed.has(member)),
   );
-  if ((await runtime.driver.manager(dir)) === 'user') reportUndelivered(job, inUse);
+  if ((await runtime.driver.manager(dirState)) === 'user') reportUndelivered(job, inUse);
 }
 
 /**

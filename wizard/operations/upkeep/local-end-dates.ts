@@ -41,7 +41,7 @@ const restarterOf = (workspace: Workspace): Restarter => ({
 
 /** Ends grants until the process is stopped, DIR no longer records it, or the plan no longer needs it. */
 export async function endGrantsLocally(session: Session): Promise<void> {
-  const { dir, signal, report } = session;
+  const { dir, dirState, signal, report } = session;
   const isWanted = async (): Promise<boolean> => {
     await delay(checkMs, undefined, { signal }).catch(() => {});
     return !signal.aborted && (await findEndDateProcess(dir))?.pid === process.pid;
@@ -49,7 +49,7 @@ export async function endGrantsLocally(session: Session): Promise<void> {
   const restarts = new UnattendedRestarts();
   let lastFailure = '';
   const watch = (workspace: Workspace): Promise<void> =>
-    withRootClient(workspace.plan, dir, async (client) => {
+    withRootClient(workspace.plan, dirState, async (client) => {
       const site = { client, tls: await rootTls(dir), signal };
       for (let checks = 0; checks < checksPerConnection; checks += 1) {
         await restarts.advance(site, restarterOf(workspace));

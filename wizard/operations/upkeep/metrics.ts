@@ -4,6 +4,7 @@ import { activeGrants, isOverdue } from '../../access/history/grants.ts';
 import { keepsConnections } from '../../access/restarts/in-dir.ts';
 import { observeOwedRestarts } from '../../access/restarts/open-connections.ts';
 import { type InventoryEntry, needsRenewal } from '../../certificates/due.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { overdueTasks } from '../../dir/upkeep-record.ts';
 import { savedBackups } from '../../members/client/backup-files.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -11,7 +12,8 @@ import { enforcerOf } from '../../plan/enforcer.ts';
 import type { Plan } from '../../plan/plan.ts';
 
 /** Renders backup and task metrics for the textfile collector of Prometheus' node exporter. */
-export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise<string> {
+export async function upkeepMetrics(plan: Plan, dirState: DirState, now: Date): Promise<string> {
+  const { dir } = dirState;
   const registry = new Registry();
   const gauge = (name: string, help: string) =>
     new Gauge({ name: `quorate_${name}`, help, labelNames: ['dir'], registers: [registry] });
@@ -20,7 +22,7 @@ export async function upkeepMetrics(plan: Plan, dir: string, now: Date): Promise
     { dir },
     (latest?.savedAt ?? 0) / 1000,
   );
-  const late = await overdueTasks(plan, dir, now);
+  const late = await overdueTasks(plan, dirState, now);
   gauge('upkeep_late_tasks', 'Tasks of quorate upkeep that fail again and again, or no longer run.').set(
     { dir },
     late.length,

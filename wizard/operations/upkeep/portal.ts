@@ -13,8 +13,8 @@ import type { UpkeepJob } from './task.ts';
  * Renews the portal's CA, which the portal reloads automatically, and records its issued certificates in the ledger.
  */
 export async function renewPortalCa({ workspace, did }: UpkeepJob, caExpiry: Date): Promise<void> {
-  const { plan, dir, now, passphrases } = workspace;
-  const view = await synchronizePortal(plan, dir, now());
+  const { plan, dir, dirState, now, passphrases } = workspace;
+  const view = await synchronizePortal(plan, dirState, now());
   const { result } = await revokeCertificatesOfRemovedUsers(workspace, view, now());
   if (result.length > 0)
     did(`revoked certificates that the portal had issued to removed users or devices: ${result.join(', ')}`);
@@ -25,7 +25,7 @@ export async function renewPortalCa({ workspace, did }: UpkeepJob, caExpiry: Dat
   if (change !== undefined && change.action !== 'renew') return;
   const present = await readCertificate(join(dir, authority.path));
   if (now() < earlyRenewalTime(present) || present.notAfter >= caExpiry) return;
-  return withResource(new ArtifactRunContext({ dir, now, passphrases }), async (run) => {
+  return withResource(new ArtifactRunContext({ dir, dirState, now, passphrases }), async (run) => {
     try {
       await take(run, 'renew');
       did(`renewed ${title}`);

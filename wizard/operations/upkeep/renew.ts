@@ -51,8 +51,8 @@ export interface Renewal {
 }
 
 /** The certificates in DIR that its CA can renew. */
-export const listRenewable = async ({ plan, dir }: Workspace): Promise<readonly CertificateRef[]> =>
-  (await needsCaImport(plan, dir)) ? [] : listCertificates(plan, dir);
+export const listRenewable = async ({ plan, dirState }: Workspace): Promise<readonly CertificateRef[]> =>
+  (await needsCaImport(plan, dirState)) ? [] : listCertificates(plan, dirState);
 
 /** Returns the inventory entries with these names, or the whole inventory if `names` is empty. */
 export async function inspectCertificates(
@@ -164,9 +164,19 @@ export async function renewCertificates(
   { files, hosts, newKey }: PlannedRenewal,
   days: number | undefined,
 ): Promise<Renewal> {
-  const { plan, dir, now, passphrases, signal, report } = workspace;
+  const { plan, dir, dirState, now, passphrases, signal, report } = workspace;
   const progress = (done: number, name: string): void => report.progress(`[${done + 1}/${files.length}] ${name}`);
-  const notes = await renewManagedCertificates({ dir, now, passphrases, signal, held: files, days, newKey, progress });
+  const notes = await renewManagedCertificates({
+    dir,
+    dirState,
+    now,
+    passphrases,
+    signal,
+    held: files,
+    days,
+    newKey,
+    progress,
+  });
   for (const note of notes) report.say(`note: ${note}`);
   const renewed = await readCertificates(files, dir, now());
   const onHosts = await renewOnHosts(workspace, hosts, days ?? plan.pki.certDays);
@@ -198,7 +208,7 @@ async function renewOnHosts(
 function verifyNewKits(workspace: Workspace, renewed: readonly ManagedCertificate[]): Promise<readonly Verification[]> {
   const paths = new Set(renewed.map(({ artifact }) => artifact.path));
   const users = kitUsersOf(workspace.plan).filter(({ name }) => paths.has(kitFiles(name).certificate));
-  const probes = users.map(({ name }) => kitProbe(workspace.dir, name));
+  const probes = users.map(({ name }) => kitProbe(workspace.dirState, name));
   return probeMembers(workspace, probes);
 }
 

@@ -9,7 +9,7 @@ import type { UpkeepTask } from './task.ts';
 
 /** Signs a new revocation list before the present one expires, and updates the members' copies. */
 export const renewCrl: UpkeepTask = async ({ workspace, did }) => {
-  const { plan, dir, now, passphrases } = workspace;
+  const { plan, dir, dirState, now, passphrases } = workspace;
   const authority = join(dir, pkiFolder, authorityFiles.certificate);
   if (!(await pathExists(authority))) return;
   const [list, isPending] = await withDirLedgers(
@@ -18,7 +18,7 @@ export const renewCrl: UpkeepTask = async ({ workspace, did }) => {
   );
   const isDue = isPending || expiresSoon(list, (await readCertificate(authority)).notAfter, now());
   if (!isDue && (await inspectCrlCopies(plan, dir)).every(({ state }) => state === 'current')) return;
-  const job = { dir, passphrases, plan, now: now() };
+  const job = { dir, dirState, passphrases, plan, now: now() };
   const { listed } = await updateCrl(job, async () => undefined, isDue);
   did(listed === undefined ? 'updated the copies of the revocation list' : 'renewed the revocation list');
 };

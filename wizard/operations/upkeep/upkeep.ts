@@ -42,8 +42,8 @@ export async function runUpkeep(
   listener: UpkeepListener,
   { isManual = false } = {},
 ): Promise<UpkeepResults> {
-  const { plan, dir, now, signal } = workspace;
-  let results = await readUpkeepResults(dir);
+  const { plan, dir, dirState, now, signal } = workspace;
+  let results = await readUpkeepResults(dirState);
   beginWork();
   for (const name of upkeepTasksOf(plan)) {
     const before = results[name];
@@ -79,17 +79,17 @@ export async function runUpkeep(
       ...results,
       [name]: { ...result, ...(warnings.length > 0 && { warnings }), ...(manualOnly && { manualOnly }) },
     };
-    await writeUpkeepResults(dir, results);
+    await writeUpkeepResults(dirState, results);
   }
   return results;
 }
 
 /** Records a failure of every task, for a run that could not start. */
-export async function recordRefusedUpkeep({ dir, now }: Session, { message }: Error): Promise<void> {
-  const before = await readUpkeepResults(dir);
+export async function recordRefusedUpkeep({ dirState, now }: Session, { message }: Error): Promise<void> {
+  const before = await readUpkeepResults(dirState);
   const errors = [`not run: ${message.replace(/\s*\n\s*/g, ' ')}`];
   const results = upkeepTaskNames.map((name) => [name, resultOf(formatIsoSeconds(now()), [], errors, before[name])]);
-  await writeUpkeepResults(dir, Object.fromEntries(results));
+  await writeUpkeepResults(dirState, Object.fromEntries(results));
 }
 
 /** ISO 8601, without fractions of seconds. */

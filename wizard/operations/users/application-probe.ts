@@ -15,6 +15,7 @@ import { confirmed, type Outcome, refuted, unverified } from '../../access/probe
 import { applicationFiles } from '../../artifacts/application-kit.ts';
 import { keyLayouts, usablePart } from '../../artifacts/application-prefix.ts';
 import { type ApplicationSettings, parseApplicationSettings } from '../../artifacts/application-settings.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFolder } from '../../dir/layout.ts';
 import { requestHealth } from '../../members/client/handshake.ts';
 import { fetchPage, type TlsCredentials } from '../../members/client/pages.ts';
@@ -184,14 +185,14 @@ async function trySettings(dir: string, user: ApplicationUser, at: ProbedMember)
   return applications[user.application].usesGateway ? tryAtGateway(attempt, at) : tryOverGrpc(attempt, at);
 }
 
-export function applicationProbe(dir: string, user: User): Probe {
-  const kit = kitProbe(dir, user.name);
+export function applicationProbe(dirState: DirState, user: User): Probe {
+  const kit = kitProbe(dirState, user.name);
   if (!hasApplication(user)) return kit;
   return {
     statement: kit.statement,
     async run(at) {
       const outcome = await kit.run(at);
-      return outcome === confirmed ? trySettings(dir, user, at) : outcome;
+      return outcome === confirmed ? trySettings(dirState.dir, user, at) : outcome;
     },
   };
 }

@@ -37,9 +37,9 @@ async function examineClient(
   client: KnownClient,
   ports: readonly ObservedPort[],
 ): Promise<ExistingClient> {
-  const { plan, dir, now } = workspace;
+  const { plan, dir, dirState, now } = workspace;
   const [certificate] = await readCertificates(client.file).catch(() => []);
-  const hasLedger = !(await needsCaImport(plan, dir));
+  const hasLedger = !(await needsCaImport(plan, dirState));
   const entries = hasLedger
     ? await withDirLedger({ dir }, (ledger) => [...ledger.select({ now: now(), subject: client.name })])
     : [];
@@ -60,9 +60,9 @@ export async function findExistingClients(
   workspace: Workspace,
   paths: readonly string[],
 ): Promise<readonly ExistingClient[]> {
-  const { plan, dir, signal } = workspace;
+  const { plan, dir, dirState, signal } = workspace;
   const named = await readClientCertificates(paths, await readAdminTls(dir));
-  const clients = distinctClients([...(await recordedClients(dir)), ...named]);
+  const clients = distinctClients([...(await recordedClients(dirState)), ...named]);
   const ports = await observePorts(plan, signal);
   const examined: ExistingClient[] = [];
   for (const client of clients) examined.push(await examineClient(workspace, client, ports));
@@ -71,12 +71,12 @@ export async function findExistingClients(
 
 /** Records the clients in DIR for later commands, and adds their certificates to the ledger. */
 export async function recordExistingClients(
-  { plan, dir, now }: Workspace,
+  { plan, dirState, now }: Workspace,
   clients: readonly KnownClient[],
 ): Promise<void> {
   const found = clients.map(({ name, file }) => ({ name, file }));
-  await recordClients(dir, distinctClients([...(await recordedClients(dir)), ...found]));
-  await recordFoundCertificates(plan, dir, now());
+  await recordClients(dirState, distinctClients([...(await recordedClients(dirState)), ...found]));
+  await recordFoundCertificates(plan, dirState, now());
 }
 
 /**

@@ -39,7 +39,7 @@ export async function findKitFault(
 
 /** @throws {@link WizardError} `answer-refused` unless DIR has a kit of this user that is intact and not revoked. */
 export async function requireIssuedKit(workspace: Workspace, name: string): Promise<IssuedKit> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   if (await getsKitsFromPortal(workspace, name))
     throw invalidAnswerError(
       `${name} gets kits from the portal, and only their devices have the keys`,
@@ -47,7 +47,7 @@ export async function requireIssuedKit(workspace: Workspace, name: string): Prom
     );
   const user = requireUser(plan, name);
   if (!(await pathExists(join(dir, kitFiles(name).certificate)))) {
-    if ((await findWithheldKits(plan, dir)).includes(name)) throw authDisabledError([name]);
+    if ((await findWithheldKits(plan, dirState)).includes(name)) throw authDisabledError([name]);
     const creation = user.key === 'existing' ? command('user add', name, '--role', 'ROLE') : command('apply');
     throw invalidAnswerError(`${name} has no client kit`, `to create one: ${creation}`);
   }

@@ -18,8 +18,12 @@ const flagHint = 'restart the members with --client-cert-auth and --trusted-ca-f
 /**
  * Checks that `password` is the user's current password. It passes while auth is disabled, when no password is in use.
  */
-async function requirePresentPassword({ plan, dir, signal }: Workspace, name: string, password: string): Promise<void> {
-  if ((await withRootClient(plan, dir, ({ auth }) => signsIn(auth, name, password, signal))) !== false) return;
+async function requirePresentPassword(
+  { plan, dirState, signal }: Workspace,
+  name: string,
+  password: string,
+): Promise<void> {
+  if ((await withRootClient(plan, dirState, ({ auth }) => signsIn(auth, name, password, signal))) !== false) return;
   throw invalidAnswerError(
     `the store already has a user ${name}, who does not sign in with this password`,
     `check the password; to replace the one in use, first run ${command('user passwd', name, '--password-stdin')}`,
@@ -40,7 +44,7 @@ export async function chooseLogin(
   const { password } = request;
   const { facts } = state;
   const planned = byName(workspace.plan.access.users);
-  const wasAdopted = await isAdopted(workspace.dir);
+  const wasAdopted = await isAdopted(workspace.dirState);
   const mayHavePassword = (name: string): boolean => !planned.has(name) || (wasAdopted && !planned.get(name)?.password);
   // Without the store this password can't be tested, and it would replace the password in use at the next apply.
   const isUntested = typeof password === 'string' || (usesGateway(request) && password !== true);

@@ -28,36 +28,36 @@ const readHistoryLength = async (dir: string): Promise<number> => (await openHis
 
 /** Runs `work`, which may recreate the user, while the roles that they have in the store are recorded. */
 export async function withRecordedRoles(
-  { plan, dir, signal }: Workspace,
+  { plan, dir, dirState, signal }: Workspace,
   { name, roles }: User,
   held: readonly string[],
   work: () => Promise<void>,
 ): Promise<void> {
-  const dates = await withRootClient(plan, dir, (client) => readEndDates(client, signal));
+  const dates = await withRootClient(plan, dirState, (client) => readEndDates(client, signal));
   const isDated = (role: string): boolean => dates.some((date) => date.user === name && date.role === role);
-  await recreatedUser.write(dir, {
+  await recreatedUser.write(dirState, {
     name,
     planned: held.filter((role) => roles.includes(role)),
     direct: held.filter((role) => !roles.includes(role) && !isDated(role)),
     historyLength: await readHistoryLength(dir),
   });
   await work();
-  await recreatedUser.write(dir, undefined);
+  await recreatedUser.write(dirState, undefined);
 }
 
 /**
  * Adds the user again with their recorded roles, if `withRecordedRoles` was interrupted. It gives back nothing that may
  * have ended since: the plan still has to grant a planned role, and the others need an unchanged history.
  */
-export async function finishRecreation({ plan, dir, signal, now }: Workspace, user: User): Promise<void> {
+export async function finishRecreation({ plan, dir, dirState, signal, now }: Workspace, user: User): Promise<void> {
   const { name } = user;
-  const record = await recreatedUser.read(dir);
+  const record = await recreatedUser.read(dirState);
   if (record?.name !== name) return;
   const roles = [
     ...record.planned.filter((role) => activeRoles(user, now()).includes(role)),
     ...(record.historyLength === (await readHistoryLength(dir)) ? record.direct : []),
   ];
-  await withRootClient(plan, dir, async ({ auth }) => {
+  await withRootClient(plan, dirState, async ({ auth }) => {
     const existing = await auth.roleList({ signal });
     const steps = planUserSteps(
       name,
@@ -66,5 +66,5 @@ export async function finishRecreation({ plan, dir, signal, now }: Workspace, us
     );
     await takeSteps({ auth, signal, phases: [[steps]], passwordOf: async () => undefined, progress: () => {} });
   });
-  await recreatedUser.write(dir, undefined);
+  await recreatedUser.write(dirState, undefined);
 }

@@ -13,6 +13,7 @@ import { synchronizePortal } from '../../access/records/synchronize.ts';
 import { needsCaImport } from '../../artifacts/missing-ca.ts';
 import type { RevocationResult } from '../../certificates/revoking.ts';
 import { withDirLedger } from '../../dir/authority.ts';
+import type { DirState } from '../../dir/dir-state.ts';
 import { kitFolder } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
 import { findNameRisks } from '../../dir/name-risks.ts';
@@ -103,17 +104,17 @@ export async function checkUserToRemove(workspace: Workspace, name: string): Pro
  * is unknown.
  */
 async function requireKnownUser(workspace: Workspace, state: AccessState, name: string, now: Date): Promise<void> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   const { facts, history, unreachable } = state;
   if (facts.store.users.has(name) || facts.removals.has(name)) return;
   const finding = userNameRule(name);
   if (finding !== undefined) throw usageError(finding.what);
-  const recorded = [...usersOf(plan), ...(await readRoster(plan, dir, now)).users].map((user) => user.name);
+  const recorded = [...usersOf(plan), ...(await readRoster(plan, dirState, now)).users].map((user) => user.name);
   const known = [...recorded, ...approvedUsers(history).keys(), ...activeGrants(history).map(({ user }) => user)];
   if (unreachable !== undefined || known.includes(name) || facts.store.people?.has(name)) return;
-  await synchronizePortal(plan, dir, now);
+  await synchronizePortal(plan, dirState, now);
   const wasIssued = (ledger: Ledger): boolean => certificatesIssuedTo(ledger, { name, plan }, now).length > 0;
-  if (!(await needsCaImport(plan, dir)) && (await withDirLedger({ dir }, wasIssued))) return;
+  if (!(await needsCaImport(plan, dirState)) && (await withDirLedger({ dir }, wasIssued))) return;
   const hint = didYouMean(name, known) ?? `${command('user list')} shows all users`;
   throw new WizardError('no-such-user', `there is no user ${name} in the plan, the ledger or the store`, { hint });
 }
@@ -161,16 +162,16 @@ function needsBlocking({ plan, history }: AccessState, name: string): boolean {
   return summarizeHistory(before).users.get(name)?.claim?.owner === 'sign-in';
 }
 
-async function confirmBlocked({ plan, dir, now, report }: Workspace, name: string): Promise<void> {
+async function confirmBlocked({ plan, dirState, now, report }: Workspace, name: string): Promise<void> {
   report.say(
     `added ${name} to portal.signIn.blocked; to let them sign in again, delete that, and run ${command('apply')}`,
   );
-  if ((await synchronizePortal(plan, dir, now())).signInOutdated)
+  if ((await synchronizePortal(plan, dirState, now())).signInOutdated)
     leaveStep(report, `${name} can sign in again until the portal has its new settings: ${command('apply')}`);
 }
 
 async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
-  const { plan, dir } = workspace;
+  const { plan, dir, dirState } = workspace;
   requireRemovableName(name);
   const state = await readStateForRemoval(workspace, name);
   await requireKnownUser(workspace, state, name, now);
@@ -182,13 +183,13 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
   const { workspace: edited, difference } = await writeDecision(change);
   const { result: revoked, listed, delivered } = ended;
-  const hasCa = !(await needsCaImport(plan, dir));
+  const hasCa = !(await needsCaImport(plan, dirState));
   // An invalid user name has no kit, and is not safe to use in a path.
   const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
-  await syncPortalRecords(edited.plan, dir, now);
+  await syncPortalRecords(edited.plan, dirState, now);
   const uploadFailure = await deliverRevocations(edited);
   if (blocks) await confirmBlocked(edited, name);
-  const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dir, name, now)));
+  const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dirState, name, now)));
   const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
   return {
     revoked,
@@ -215,8 +216,8 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
  * Whether the user may still have a certificate from before the adoption. Such a certificate is revoked only if it was
  * found and no member presents it.
  */
-async function hasUnrevokedCertificates(dir: string, name: string, now: Date): Promise<boolean> {
-  return (await findNameRisks(dir, [name], now)).some(({ hasUnknownCertificate }) => hasUnknownCertificate);
+async function hasUnrevokedCertificates(dirState: DirState, name: string, now: Date): Promise<boolean> {
+  return (await findNameRisks(dirState, [name], now)).some(({ hasUnknownCertificate }) => hasUnknownCertificate);
 }
 
 type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;
@@ -228,7 +229,7 @@ const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
  * removed.
  */
 async function searchLeases(
-  { plan, dir, signal }: Workspace,
+  { plan, dir, dirState, signal }: Workspace,
   name: string,
   roles: readonly string[],
 ): Promise<LeaseSearch> {
@@ -240,7 +241,9 @@ async function searchLeases(
     return { ...(await findWritableLeases(client, permissions, late)), leasesError: undefined };
   };
   try {
-    return await withRootClient(plan, dir, (client) => withTimeout(timeoutMs, signal, (late) => search(client, late)));
+    return await withRootClient(plan, dirState, (client) =>
+      withTimeout(timeoutMs, signal, (late) => search(client, late)),
+    );
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
     return { ...noLeases, leasesError: error.message };

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommanderError, type CommandOptions, Command as Parser } from 'commander';
+import { type DirState, onDisk } from '../../dir/dir-state.ts';
 import { pkiFolder, planFile } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { Downloads } from '../../util/cached.ts';
@@ -51,6 +52,7 @@ interface Shared {
   readonly acceptedRisks: Set<string>;
   readonly downloads: Downloads;
   readonly isChecked?: boolean | undefined;
+  readonly dirState?: DirState;
 }
 
 function resolveDir(given: string | undefined): string {
@@ -65,7 +67,7 @@ const newShared = ({ terminal, environment }: Invocation, { caPassphraseFd, yes 
 });
 
 function sessionOf(invocation: Invocation, given: GlobalOptions, shared: Shared): Session {
-  const { passphrases, acceptedRisks, downloads } = shared;
+  const { passphrases, acceptedRisks, downloads, dirState } = shared;
   const { environment, terminal, signal, now } = invocation;
   const confirm = async (question: string): Promise<boolean> =>
     given.yes === true || (terminal.interactive && (await import('../cli/prompts/ask.ts')).confirm(question));
@@ -78,6 +80,7 @@ function sessionOf(invocation: Invocation, given: GlobalOptions, shared: Shared)
   const dir = resolveDir(given.dir || environment.QUORATE_DIR);
   return {
     dir,
+    dirState: dirState?.dir === dir ? dirState : onDisk(dir),
     signal,
     now,
     passphrases,
@@ -97,7 +100,8 @@ function contextOf(invocation: Invocation, { dir }: GlobalOptions, shared: Share
     environment: invocation.environment,
     passphrases: shared.passphrases,
     hasDirOption: dirOption.length > 0,
-    run: (words) => parseAndRun({ ...invocation, outer: shared, args: [...words, ...dirOption] }),
+    run: (words) =>
+      parseAndRun({ ...invocation, outer: { ...shared, dirState: session.dirState }, args: [...words, ...dirOption] }),
   };
 }
 

@@ -42,10 +42,10 @@ import { findSharedHosts } from './shared-hosts.ts';
  * @param adopted - The exit code of `adopt`.
  */
 async function continueAfterAdoption(context: Context, adopted: ExitCode): Promise<ExitCode> {
-  const { dir, signal } = context;
+  const { dirState, signal } = context;
   const plan = await readPlan(context);
-  if (await needsCaImport(plan, dir)) return adopted;
-  const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal }));
+  if (await needsCaImport(plan, dirState)) return adopted;
+  const { enabled } = await withRootClient(plan, dirState, (client) => client.auth.status({ signal }));
   if (!enabled && (await confirm('Roles have no effect until auth is enabled. Review the existing clients for that?')))
     await attempt(context, () => context.run(['bootstrap']));
   if (!(await confirm('Give a new user access?'))) return adopted;

@@ -45,14 +45,14 @@ export const nothingWritten = (): WizardError =>
  */
 export async function refuseUnusableInputs(context: Context, chosen: Plan): Promise<void> {
   const plan = await fitPlanToCa(context.dir, chosen);
-  const steps = await computePendingSteps(plan, context.dir, context.now());
+  const steps = await computePendingSteps(plan, context.dirState, context.now());
   throwRefusals(await findRefusedInputs(openWorkspace(context, plan), steps));
 }
 
 /** Prints the plan and the steps that would create its files, for `--dry-run`. */
-export async function previewFolder({ terminal, dir, now }: Context, plan: Plan): Promise<ExitCode> {
+export async function previewFolder({ terminal, dirState, now }: Context, plan: Plan): Promise<ExitCode> {
   terminal.result(printPlan(plan).trimEnd());
-  for (const line of formatApplySteps(await computePendingSteps(plan, dir, now()))) terminal.say(line);
+  for (const line of formatApplySteps(await computePendingSteps(plan, dirState, now()))) terminal.say(line);
   return exitCodes.done;
 }
 
@@ -75,11 +75,11 @@ export async function writeFolder(
   chosen: Plan,
   { isNew, passwords = new Map() }: FolderOptions,
 ): Promise<Plan> {
-  const { terminal, dir, signal, now } = context;
+  const { terminal, dir, dirState, signal, now } = context;
   terminal.holdMessages();
   if (isNew) warnIfNodeOutdated(terminal, now());
   const { driver } = runtimeFor(chosen);
-  if (isNew && driver.kind === 'statefulset') await driver.requireOwnSecret(dir);
+  if (isNew && driver.kind === 'statefulset') await driver.requireOwnSecret(dirState);
   await checkNewCluster({ ...context, plan: chosen });
   const plan = await withLock(dir, { command: 'init', signal }, async () => {
     // Another command may have written or changed the plan since this one looked for it.

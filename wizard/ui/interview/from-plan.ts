@@ -72,8 +72,8 @@ async function choosePlan({ terminal, dir }: Context, given: InitOptions, existi
 
 /** Asks for confirmation if any files have to be written, and throws `cancelled` if the user declines. */
 async function confirmPlan(context: Context, plan: Plan, isNew: boolean): Promise<void> {
-  const { terminal, dir, now, passphrases } = context;
-  const steps = await computePendingSteps(plan, dir, now());
+  const { terminal, dir, dirState, now, passphrases } = context;
+  const steps = await computePendingSteps(plan, dirState, now());
   if (steps.length === 0) return;
   if (shouldEncryptCaKey(plan) && createsAuthority(steps)) await passphrases.forNew();
   if (!isNew) terminal.say(stepSummary(steps));

@@ -58,14 +58,14 @@ export async function startOnThisMachine(
  * run.
  */
 export async function setUpRenewal(context: Context, plan: Plan): Promise<void> {
-  const { terminal, dir, signal } = context;
+  const { terminal, dirState, signal } = context;
   terminal.progress('setting up automatic renewal');
   const obstacles = await scheduleRenewal(plan, context).catch((error: unknown): readonly Finding[] => {
     if (signal.aborted || !(error instanceof Error)) throw error;
     return [{ what: error.message, hint: 'fix that error' }];
   });
   if (obstacles.length > 0) {
-    const day = await firstExpiryDay(plan, dir);
+    const day = await firstExpiryDay(plan, dirState);
     terminal.warn(`certificates are not renewed automatically: ${obstacles.map(({ what }) => what).join('; ')}`);
     terminal.say(`The first expires on ${day}. To renew them by hand, in the month before: ${command('upkeep')}`);
     terminal.next(
@@ -74,7 +74,7 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
     );
   } else if (timerStopsAtLogout()) {
     terminal.warn(
-      `${timerUnitName(plan)} renews certificates only while you are logged in to this machine; they expire on ${await firstExpiryDay(plan, dir)}`,
+      `${timerUnitName(plan)} renews certificates only while you are logged in to this machine; they expire on ${await firstExpiryDay(plan, dirState)}`,
     );
     terminal.next('to keep the timer running', lingerCommand());
   } else terminal.done(`renewal is automatic while this machine is on: ${timerUnitName(plan)}`);
@@ -82,11 +82,11 @@ export async function setUpRenewal(context: Context, plan: Plan): Promise<void> 
 
 /** Finishes the first deployment: schedules renewal if necessary, and prints how to connect and what to do next. */
 export async function concludeInstallation(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const { cluster } = plan;
   const as = hostLayoutFor(plan).script === 'systemd' ? ` as ${serviceName(cluster)}.service` : '';
   // Auth may be disabled, because adopting a cluster does not enable it.
-  const { enabled } = await withRootClient(plan, dir, (client) => client.auth.status({ signal: context.signal }));
+  const { enabled } = await withRootClient(plan, dirState, (client) => client.auth.status({ signal: context.signal }));
   printSummary(terminal, {
     headline: `${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`,
     facts: await kitFacts(context, plan),

@@ -9,8 +9,8 @@ import type { Fact } from '../cli/layout.ts';
 const maxNames = 6;
 
 /** Says where the client kits are, and which are not written yet. The summary has already listed the users' access. */
-export async function kitFacts({ terminal, dir }: Context, plan: Plan): Promise<readonly Fact[]> {
-  const withheld = new Set(await findWithheldKits(plan, dir));
+export async function kitFacts({ terminal, dir, dirState }: Context, plan: Plan): Promise<readonly Fact[]> {
+  const withheld = new Set(await findWithheldKits(plan, dirState));
   const written = kitUsersOf(plan)
     .map(({ name }) => name)
     .filter((name) => !withheld.has(name))

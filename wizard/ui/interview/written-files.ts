@@ -82,7 +82,7 @@ function describeHostEtcd(plan: Plan, installers: InstallerRelease | undefined):
 }
 
 async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const { installers } = written;
   const workspace = openWorkspace(context, plan);
   const folder = join(dir, membersFolder);
@@ -91,8 +91,8 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
     terminal.progress('writing the installers');
     await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
   }
-  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
-  await warnOfOutdatedInstallers(terminal, dir);
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dirState));
+  await warnOfOutdatedInstallers(terminal, dirState);
   if (installers !== undefined && written.isNew) suggestCopyingInstallers(context, plan, folder);
   else await suggestInstallation(terminal, workspace);
   const notes = [...describeHostEtcd(plan, installers)];
@@ -114,10 +114,10 @@ async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenF
 
 /** Writes the installers, if any were requested, and prints the result with the steps that are left to the user. */
 export async function concludeWrittenFiles(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   if (written.isNew) terminal.sayNow(describeFolder(context, true));
   if (isFilesOnly(plan)) return concludeFilesOnly(context, plan, written);
-  pointToApplicationKits(context, await withoutWithheldKits(plan, dir));
+  pointToApplicationKits(context, await withoutWithheldKits(plan, dirState));
   printSummary(terminal, {
     headline: headlineOf(context, plan, written),
     facts: [...mainFilesOf(context, plan), ...(await kitFacts(context, plan))],

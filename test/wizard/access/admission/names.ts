@@ -3,6 +3,7 @@
 import test from 'ava';
 import { maxProbes } from '../../../../wizard/access/probes/members.ts';
 import { recordAdoptedUsers } from '../../../../wizard/dir/adoption.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { readPlan, run, writePlan } from '../../decisions/fixtures.ts';
 import {
   approveCsr,
@@ -35,7 +36,7 @@ const removals = {
   },
   'the removal of an adopted user': async (world) => {
     await world.root.auth.userAdd('sam', undefined);
-    await recordAdoptedUsers(world.dir, ['sam']);
+    await recordAdoptedUsers(onDisk(world.dir), ['sam']);
     await attempt(world, 'user remove sam --yes');
   },
   'applying a plan without many users': async (world) => {

@@ -18,6 +18,7 @@ import {
   settleStoredRestarts,
 } from '../../../../wizard/access/restarts/in-store.ts';
 import { observeOwedRestarts } from '../../../../wizard/access/restarts/open-connections.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import {
   type Loss,
   newOwedRestart,
@@ -71,16 +72,16 @@ async function arrange(t: ExecutionContext, { owed = [], isWatched, accepted, pl
   const { dir } = cluster;
   const now = new Date();
   await owedRestartsSection.write(
-    dir,
+    onDisk(dir),
     owed.map((loss) => newOwedRestart(loss, now)),
   );
   const revocation = { ...app, serial: '01', notAfter: '2099-01-01T00:00:00Z' };
-  await updateUnconfirmedRevocations(dir, now, () =>
+  await updateUnconfirmedRevocations(onDisk(dir), now, () =>
     accepted === undefined ? [] : [{ ...revocation, subject: accepted }],
   );
   t.teardown(async () => {
-    await owedRestartsSection.write(dir, []);
-    await updateUnconfirmedRevocations(dir, now, () => []);
+    await owedRestartsSection.write(onDisk(dir), []);
+    await updateUnconfirmedRevocations(onDisk(dir), now, () => []);
     for (const each of await readStoredRestarts(store.client, signal))
       await saveStoredRestart(store.client, each, undefined, signal);
   });
@@ -223,7 +224,9 @@ test('a certificate that a silent member could not be asked about is not known t
 test('a restart counts for an unconfirmed revocation once the member rejects the certificate', async (t) => {
   const { workspace, recorded } = await arrange(t, { owed: [revoked('app')], accepted: 'app' });
   const { cert, key } = await (await testAuthority(t)).client('app');
-  await updateUnconfirmedRevocations(workspace.dir, new Date(), (all) => all.map((each) => ({ ...each, cert, key })));
+  await updateUnconfirmedRevocations(onDisk(workspace.dir), new Date(), (all) =>
+    all.map((each) => ({ ...each, cert, key })),
+  );
   const { ids } = await observeOwedRestarts(workspace);
   await observeOwedRestarts(workspace, { saves: true, restarted: { members: ['m1'], ids } });
   t.deepEqual(await recorded(), ['app: m2*']);

@@ -1,5 +1,6 @@
 import tls from 'node:tls';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
 import { withRootClient } from '../../../../wizard/members/client/client.ts';
 import { withTransport } from '../../../../wizard/members/client/transport.ts';
@@ -52,8 +53,8 @@ requires('etcd').test('on etcd, commands for users also connect for its metrics 
 
 test('a command that has used a member, and has seen it down, reaches it at once after its restart', async (t) => {
   const { cluster, runOk } = await prepared(t, {});
-  const plan = await previewPlanEdit({ dir: cluster.dir }, (text) => text);
-  const put = () => withRootClient(plan, cluster.dir, (client) => client.put('key', 'value'));
+  const plan = await previewPlanEdit({ dir: cluster.dir, dirState: onDisk(cluster.dir) }, (text) => text);
+  const put = () => withRootClient(plan, onDisk(cluster.dir), (client) => client.put('key', 'value'));
   await runOk('up -d');
   await withTransport({ socketFor: async () => undefined }, async () => {
     await put();

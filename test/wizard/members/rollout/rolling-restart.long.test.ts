@@ -1,4 +1,5 @@
 import test from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
 import { RolloutExecutor } from '../../../../wizard/members/rollout/executor.ts';
 import { observeCluster } from '../../../../wizard/members/rollout/observe.ts';
@@ -10,7 +11,7 @@ test('a restart is refused if the leader has failed since it was planned, and th
   const cluster = await appliedCluster(t, { engine: 'included', count: 3 });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { dir } = cluster;
-  const plan = await previewPlanEdit({ dir }, (text) => text);
+  const plan = await previewPlanEdit({ dir, dirState: onDisk(dir) }, (text) => text);
   const workspace = testWorkspace(dir, plan);
   const { members: observed } = await observeCluster(workspace, plan.members, []);
   const driver = new LocalDriver(workspace, plan, { members: plan.members, scopes: new Set(['settings']) });

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { writeInstaller } from '../../../../wizard/members/runtime/hosts/installer.ts';
 import { readLineage } from '../../../../wizard/members/runtime/hosts/lineage.ts';
 import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
@@ -20,11 +21,12 @@ async function writeInstallers(t: ExecutionContext, sections: object) {
   const plan = createPlan({ cluster, members, ...sections });
   await writeDir(dir, plan);
   const layout = hostLayoutFor(plan);
-  const lineage = await readLineage(dir);
+  const lineage = await readLineage(onDisk(dir));
   const options = {
     stage: 'written' as const,
     plan,
     dir,
+    dirState: onDisk(dir),
     folder,
     layout,
     lineage,

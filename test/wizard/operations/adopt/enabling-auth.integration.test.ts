@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Etcd3 } from 'etcd3';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { openCluster } from '../../../../wizard/index.ts';
 import { shell } from '../../../support/shell.ts';
 import { adopted, test } from './adopted.ts';
@@ -32,7 +33,7 @@ for (const [certificates, reason] of [
 test('a bootstrap that was killed after it had enabled auth is undone by the next one', async (t) => {
   const { cluster, dir, run } = await adopted(t, { certificates: 'trusted', auth: 'off' });
   const login = { user: 'quorate-enabling-auth', password: 'saved-before' };
-  await fallbackLogin.write(dir, login);
+  await fallbackLogin.write(onDisk(dir), login);
   for (const words of [
     'user add root --no-password',
     'user grant-role root root',

@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pendingLogin } from '../../../../wizard/dir/admin-login.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { type HandMadeCluster, rootPassword, thisMachine } from '../../../lifecycle/adopted/hand-made.ts';
 import { credentialFlags, etcdctlWithRetries } from '../../../lifecycle/etcdctl.ts';
 import { quorate, runHere } from '../../../support/quorate.ts';
@@ -54,7 +55,7 @@ test("root's kit and later commands follow every change of root's password", asy
     t.false((await shell(line)).failed);
   };
   // As after a command that was killed before the store's response.
-  await pendingLogin.write(dir, { user: 'root', password: 'interrupted' });
+  await pendingLogin.write(onDisk(dir), { user: 'root', password: 'interrupted' });
   await changeByHand('interrupted');
   await run(0, 'user', 'passwd', 'root');
 

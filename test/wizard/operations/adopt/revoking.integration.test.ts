@@ -2,6 +2,7 @@ import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Verification } from '../../../../wizard/access/probes/verification.ts';
 import { recordRemovalOfAdoptedUsers } from '../../../../wizard/dir/adoption.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { findNameRisks } from '../../../../wizard/dir/name-risks.ts';
 import { execute } from '../../../support/programs.ts';
 import { runHere } from '../../../support/quorate.ts';
@@ -104,9 +105,9 @@ test("a removed user's name is at risk until all of their found certificates are
   const subject = ['-subj', '/CN=app', '-config', '/dev/null', '-key', join(cluster.pki, 'app.key')];
   await execute('openssl', ['req', '-x509', ...subject, ...signer, '-set_serial', '77', '-out', second]);
   await adopt();
-  await recordRemovalOfAdoptedUsers(dir, ['app'], false);
+  await recordRemovalOfAdoptedUsers(onDisk(dir), ['app'], false);
   for (const file of [first, second]) {
     await runHere(['cert', 'revoke', file, '--reason', 'superseded', '--yes', '--dir', dir]);
-    t.like(await findNameRisks(dir, ['app'], new Date()), [{ hasUnknownCertificate: file === first }]);
+    t.like(await findNameRisks(onDisk(dir), ['app'], new Date()), [{ hasUnknownCertificate: file === first }]);
   }
 });

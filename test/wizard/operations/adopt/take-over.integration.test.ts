@@ -1,6 +1,7 @@
 // The checks of a takeover that ask the running members. test/servers/takeover.long.test.ts takes over hosts.
 
 import { recordAdoptedMembers } from '../../../../wizard/dir/adoption.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import type { HostContext } from '../../../../wizard/members/runtime/hosts/host.ts';
 import type { DeployTarget } from '../../../../wizard/members/runtime/hosts/inspection.ts';
 import { checkTakeOver } from '../../../../wizard/members/runtime/hosts/take-over.ts';
@@ -14,7 +15,7 @@ const asTarget = (member: Member) => ({ member, state: { isForeign: true, isRunn
 test('members are not taken over if the others would lose contact with them', async (t) => {
   const { cluster, dir, run } = await adopted(t, { members: 2, ca: 'separate' });
   // `adopt` records the members only for a plan that is not `run: local`.
-  await recordAdoptedMembers(dir, ['n0', 'n1']);
+  await recordAdoptedMembers(onDisk(dir), ['n0', 'n1']);
   const plan = readPlan(dir);
   const { members } = plan;
   const context = testWorkspace(dir, plan) as unknown as HostContext;

@@ -6,6 +6,7 @@ import { bootstrapUsersAndRoles } from '../../../../wizard/access/bootstrap.ts';
 import { isEnablingAuth } from '../../../../wizard/access/enable-auth.ts';
 import { verifyAccess } from '../../../../wizard/access/verify.ts';
 import { fallbackLogin } from '../../../../wizard/dir/admin-login.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { connectAsRoot } from '../../../../wizard/members/client/client.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 import { WizardError } from '../../../../wizard/util/errors/errors.ts';
@@ -26,7 +27,7 @@ requires('etcd').test('etcd starts with its users and auth, and bootstrap recrea
   t.deepEqual(new Set(await firstAnswers()), new Set(['denied']));
   t.deepEqual(await bootstrapSteps(t, cluster), []);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const client = await connectAsRoot(plan, cluster.dir);
+  const client = await connectAsRoot(plan, onDisk(cluster.dir));
   t.teardown(() => client.close());
   t.like(await client.auth.status(), { enabled: true });
   await client.auth.userDelete('app');
@@ -117,7 +118,7 @@ requires('etcd').test('bootstrap resumes after an interruption at any step, and 
   const cluster = await appliedCluster(t, { engine: 'etcd' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const client = await connectAsRoot(plan, cluster.dir);
+  const client = await connectAsRoot(plan, onDisk(cluster.dir));
   t.teardown(() => client.close());
   await client.auth.disable();
   for (const user of await client.auth.userList()) await client.auth.userDelete(user);
@@ -154,7 +155,7 @@ for (const engine of ['included', 'etcd'] as const)
       t.is((await cluster.run(['apply'])).code, 0);
       t.is((await cluster.run(['up', '-d'])).code, 0);
       const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-      const client = await connectAsRoot(plan, cluster.dir);
+      const client = await connectAsRoot(plan, onDisk(cluster.dir));
       t.teardown(() => client.close());
       const one = { access: 'readwrite', key: Buffer.from('/one') } as const;
       await client.auth.roleGrantPermission('writer', one);
@@ -174,7 +175,7 @@ test('verification fails if a user lacks planned permissions or auth is disabled
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const client = await connectAsRoot(plan, cluster.dir);
+  const client = await connectAsRoot(plan, onDisk(cluster.dir));
   t.teardown(() => client.close());
   const seen = () => verifyAccess(client, testWorkspace(cluster.dir, plan));
   t.deepEqual(await seen(), {
@@ -196,9 +197,9 @@ test('verification fails if a user lacks planned permissions or auth is disabled
 
 test('up with a member name finishes an interrupted enabling of auth', async (t) => {
   const cluster = await appliedCluster(t);
-  await fallbackLogin.write(cluster.dir, { user: 'quorate-enabling-auth', password: 'saved-before' });
+  await fallbackLogin.write(onDisk(cluster.dir), { user: 'quorate-enabling-auth', password: 'saved-before' });
   const { code, stderr } = await cluster.run(['up', 'm1', '-d']);
   t.is(code, 0, stderr);
-  t.false(await isEnablingAuth(cluster.dir));
+  t.false(await isEnablingAuth(onDisk(cluster.dir)));
   t.true((await rootClient(t, cluster).auth.status()).enabled);
 });

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import test from 'ava';
 import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { withPendingEdits } from '../../../../wizard/dir/plan-store.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { reopenWorkspace } from '../../../../wizard/members/workspace.ts';
@@ -53,6 +54,7 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
   cluster.writePlan((text) => text.replace('readwrite', 'read'));
   const session = {
     dir: cluster.dir,
+    dirState: onDisk(cluster.dir),
     signal: new AbortController().signal,
     now: () => new Date(),
     passphrases: noPassphrases,

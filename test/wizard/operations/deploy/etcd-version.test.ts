@@ -3,6 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import test from 'ava';
 import * as z from 'zod';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { StateSection } from '../../../../wizard/dir/state.ts';
 import { defaultEtcdVersion } from '../../../../wizard/members/engine/etcd-versions.ts';
@@ -24,7 +25,7 @@ const downloads = test.macro(async (t, hosts: object, version: string, fields: o
   const dir = temporaryFolder(t);
   process.env.QUORATE_ETCD_MIRROR = `http://127.0.0.1:${(mirror.address() as AddressInfo).port}`;
   process.env.XDG_CACHE_HOME = dir;
-  await new StateSection('hosts', z.unknown()).write(dir, hosts);
+  await new StateSection('hosts', z.unknown()).write(onDisk(dir), hosts);
   const layout = hostLayoutFor(plan);
   const context: Partial<HostContext> = {
     plan,

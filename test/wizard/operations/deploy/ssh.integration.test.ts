@@ -1,6 +1,7 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { Host } from '../../../../wizard/members/runtime/hosts/host.ts';
 import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
 import type { Channel } from '../../../../wizard/members/runtime/ssh/channel.ts';
@@ -23,7 +24,7 @@ async function connect(t: ExecutionContext, members: readonly Member[], script: 
   chmodSync(join(dir, 'ssh'), 0o755);
   process.env.PATH = `${dir}${delimiter}${process.env.PATH}`;
   const signal = AbortSignal.timeout(60_000);
-  const context = { plan, dir, layout: hostLayoutFor(plan), signal };
+  const context = { plan, dir, dirState: onDisk(dir), layout: hostLayoutFor(plan), signal };
   return withSshPool({ signal }, async () => {
     const hosts = members.map((each) => new Host(context, each));
     const failures = await connectAll(hosts, signal);

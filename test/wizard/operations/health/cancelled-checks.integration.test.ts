@@ -1,5 +1,6 @@
 import test from 'ava';
 import { testKit } from '../../../../wizard/access/try-kit.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
 import { withRootClient } from '../../../../wizard/members/client/client.ts';
 import { requestHealth, tlsHandshake } from '../../../../wizard/members/client/handshake.ts';
@@ -14,11 +15,11 @@ test('a check that is cancelled reports no problem of the cluster, a kit or a ba
   const [dir, backup] = [cluster.dir, cluster.at('backup.db')];
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['snapshot', 'save', backup])).code, 0);
-  const plan = await previewPlanEdit({ dir }, (text) => text);
+  const plan = await previewPlanEdit({ dir, dirState: onDisk(dir) }, (text) => text);
   const signal = AbortSignal.abort();
   const workspace = testWorkspace(dir, plan, { signal });
 
-  await withRootClient(plan, dir, async (client) => {
+  await withRootClient(plan, onDisk(dir), async (client) => {
     const members = await client.memberList();
     const endpoints = plan.members.map(({ host, clientPort }) => ({ host, port: clientPort }));
     const checks: Record<string, () => Promise<unknown>> = {

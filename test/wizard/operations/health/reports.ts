@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import type { DoctorCode } from '../../../../wizard/doctor/finding.ts';
 import { openWorkspace } from '../../../../wizard/members/workspace.ts';
 import type { Health } from '../../../../wizard/operations/health/health.ts';
@@ -36,6 +37,7 @@ export function observeSilently(t: ExecutionContext, cluster: TestCluster): Prom
   const fail = (text: string): never => t.fail(`unexpected output: ${text}`);
   const session = {
     dir: cluster.dir,
+    dirState: onDisk(cluster.dir),
     signal: new AbortController().signal,
     now: () => new Date(),
     passphrases: noPassphrases,

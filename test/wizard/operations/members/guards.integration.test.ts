@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { openHistoryFile } from '../../../../wizard/access/history/file.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { writeRestoreRecord } from '../../../../wizard/dir/restore-record.ts';
 import { rememberMembers } from '../../../../wizard/members/runtime/local/known-members.ts';
 import { deploy } from '../../../../wizard/operations/deploy/deploy.ts';
@@ -103,7 +104,7 @@ test.serial('restored data is not deployed if access has ended since', async (t)
   const { cluster } = await edited(t, (plan) => plan);
   mkdirSync(cluster.at('restored'));
   t.teardown(() => rmSync(cluster.at('restored'), { recursive: true }));
-  await writeRestoreRecord(cluster.dir, { revision: 0, at: new Date().toISOString() });
+  await writeRestoreRecord(onDisk(cluster.dir), { revision: 0, at: new Date().toISOString() });
   await t.notThrowsAsync(checkStagedData(testWorkspace(cluster.dir, readPlan(cluster.dir))));
   await openHistoryFile(cluster.dir).record([{ kind: 'removed', user: 'dan', by: 'ada' }], new Date(Date.now() + 1));
   await t.throwsAsync(deployRestoredData(cluster.dir), { message: /users or roles may have changed since/ });
@@ -124,8 +125,8 @@ test.serial('members do not move once this machine has lost their peer address',
   const { cluster, run } = await edited(t, (plan) => plan);
   const { members } = readPlan(cluster.dir);
   const atLostAddress = members.map((member) => ({ ...member, host: '192.0.2.1', peerHost: '192.0.2.1' }));
-  await rememberMembers(cluster.dir, atLostAddress);
-  t.teardown(() => rememberMembers(cluster.dir, members));
+  await rememberMembers(onDisk(cluster.dir), atLostAddress);
+  t.teardown(() => rememberMembers(onDisk(cluster.dir), members));
   const before = cluster.pid('m1');
   t.regex((await run('apply --live --yes')).stderr, /^error: this machine no longer has the address 192\.0\.2\.1/m);
   t.is(cluster.pid('m1'), before);

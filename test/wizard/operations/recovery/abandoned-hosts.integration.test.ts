@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import test, { type ExecutionContext } from 'ava';
 import { recordAbandonedHosts } from '../../../../wizard/dir/abandoned-hosts.ts';
 import { noPassphrases } from '../../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { memberFolder } from '../../../../wizard/dir/layout.ts';
 import { previewPlanEdit } from '../../../../wizard/dir/plan-draft.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
@@ -19,7 +20,7 @@ async function abandonHost(t: ExecutionContext) {
   const { cluster, runOk } = await prepared(t, { count: 2 });
   const { dir } = cluster;
   const now = (): Date => new Date();
-  const session = { dir, now, signal: new AbortController().signal, passphrases: noPassphrases };
+  const session = { dir, dirState: onDisk(dir), now, signal: new AbortController().signal, passphrases: noPassphrases };
   const open = async (host: string) =>
     openWorkspace(
       {
@@ -29,7 +30,9 @@ async function abandonHost(t: ExecutionContext) {
         downloads: new Downloads(),
         confirm: async () => true,
       },
-      await previewPlanEdit({ dir }, (text) => text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`)),
+      await previewPlanEdit({ dir, dirState: onDisk(dir) }, (text) =>
+        text.replace('m2, host: 127.0.0.1', `m2, host: ${host}`),
+      ),
     );
   const [before, after] = [await open('127.0.0.2'), await open('127.0.0.1')];
   const { serialNumber } = new X509Certificate(readFileSync(cluster.at(`${memberFolder('m2')}/peer.crt`)));
@@ -39,7 +42,7 @@ async function abandonHost(t: ExecutionContext) {
     spared.map(({ serial }) => serial),
     [serialNumber.toLowerCase()],
   );
-  await recordAbandonedHosts(dir, before.plan.members.slice(1), spared, now());
+  await recordAbandonedHosts(onDisk(dir), before.plan.members.slice(1), spared, now());
   await runOk('apply --yes');
   return { cluster, runOk, before, after, spared, serialNumber };
 }

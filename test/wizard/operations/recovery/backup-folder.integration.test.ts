@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { dayMs } from '#pki';
 import { ensureIdentity } from '../../../../wizard/access/identity.ts';
 import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { recordRestoredCluster } from '../../../../wizard/dir/restore-history.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { snapshotName } from '../../../../wizard/members/client/snapshot-save.ts';
@@ -28,6 +29,7 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
     const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
     const site = {
       dir: temporaryFolder(t),
+      dirState: onDisk(temporaryFolder(t)),
       cluster: 'demo',
       authority,
       backups,
@@ -39,7 +41,7 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
   };
   await old.runOk('up -d');
   await ensureIdentity(rootClient(t, old.cluster), {
-    dir: restored.cluster.dir,
+    dirState: onDisk(restored.cluster.dir),
     signal: AbortSignal.timeout(60_000),
     report: silentReporter,
   });
@@ -52,7 +54,7 @@ requires('etcd').test('recover chooses a backup by its contents, and says which 
     ambiguous.stderr,
     new RegExp(`may have older data\nhint: .*${nameOn(3)} --dir \\S+; otherwise: .*${nameOn(1)}`),
   );
-  await recordRestoredCluster(old.cluster.dir, '1', day(2));
+  await recordRestoredCluster(onDisk(old.cluster.dir), '1', day(2));
   const explained = await old.run(`recover --dry-run --backup ${unstamped}`);
   t.is(explained.code, 2, explained.stderr);
   t.true((explained.stdout + explained.stderr).includes(nameOn(3)));

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { dayMs } from '#pki';
 import { authorityKeyId } from '../../../../wizard/dir/cluster-authorities.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { backUpOnHost, goodBackup } from '../../../../wizard/operations/upkeep/on-host/backup.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { rootClient } from '../../../support/local-cluster.ts';
@@ -21,17 +22,26 @@ for (const engine of ['included', 'etcd'] as const)
       const backUp = async (daysAgo: number): Promise<void> => {
         const backups = { folder, createsFolder: false, keep: 14, everyHours: 24, recipients: [] };
         const now = () => new Date(Date.now() - daysAgo * dayMs);
-        const site = { dir, cluster: 'demo', authority, backups, signal: AbortSignal.timeout(60_000), now, did: t.log };
+        const site = {
+          dir,
+          dirState: onDisk(dir),
+          cluster: 'demo',
+          authority,
+          backups,
+          signal: AbortSignal.timeout(60_000),
+          now,
+          did: t.log,
+        };
         await backUpOnHost(site, client, await status(), 0);
       };
       await backUp(5);
-      const good = await goodBackup.read(dir);
+      const good = await goodBackup.read(onDisk(dir));
       await client.put('/app/a', 'last');
       await cluster.kill('m2', 'm3');
       await eventually('m1 has no leader', async () => (await status()).leader === 0n || undefined);
       for (const daysAgo of [4, 3, 2]) await backUp(daysAgo);
       t.is(readdirSync(folder).filter((name) => name.endsWith('.db')).length, 2);
-      t.is(await goodBackup.read(dir), good);
+      t.is(await goodBackup.read(onDisk(dir)), good);
       t.notRegex(await runOk(`recover --yes --backup ${folder}`), /passed over/);
       t.is(await runOk('kv get /app/a'), '/app/a\nlast\n');
     },

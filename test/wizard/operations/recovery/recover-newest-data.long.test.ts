@@ -2,6 +2,7 @@
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { stopMember, stopMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
 import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.ts';
 import { memberSchema } from '../../../../wizard/plan/schema.ts';
@@ -55,13 +56,13 @@ test(`an abandoned recovery is not resumed on a cluster that has accepted writes
 
   for (const others of ['running', 'stopped']) {
     // A restore with 0.2.0 left the record behind.
-    await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'start'));
+    await rebuildStateSection.write(onDisk(cluster.dir), recordOf(cluster, 'start'));
     await stopMember(cluster.dir, 'm1');
     await runOk(`kv put /app/a ${others}`);
     if (others === 'stopped') await runOk('down');
     t.notRegex(await runOk('recover --yes'), /unfinished|new cluster/);
     t.is(await storedValue(cluster, '/app/a'), others);
-    t.is(await rebuildStateSection.read(cluster.dir), undefined);
+    t.is(await rebuildStateSection.read(onDisk(cluster.dir)), undefined);
   }
 });
 
@@ -70,7 +71,7 @@ requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan 
   await runOk('up -d');
   await runOk(`snapshot save ${cluster.at('start.db')}`);
   await runOk('member remove m2 --yes');
-  await rebuildStateSection.write(cluster.dir, recordOf(cluster, 'add'));
+  await rebuildStateSection.write(onDisk(cluster.dir), recordOf(cluster, 'add'));
   await runOk('down');
   rmSync(cluster.at('data'), { recursive: true });
   await runOk(`snapshot restore ${cluster.at('start.db')}`);

@@ -6,6 +6,7 @@ import { gzipSync } from 'node:zlib';
 import test from 'ava';
 import { dayMs } from '#pki';
 import { readIdentityRole } from '../../../../wizard/access/identity.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { bothEngines } from '../../../support/engines.ts';
 import { rootClient } from '../../../support/local-cluster.ts';
 import { prepared } from '../../../support/prepared-cluster.ts';
@@ -109,7 +110,7 @@ requires('etcdctl').test(
     await runOk('up -d');
     await runOk('kv put /app/a old');
     // Only a backup without an identity, as 0.10.0 has saved them, is judged by its name.
-    await rootClient(t, cluster).auth.roleDelete((await readIdentityRole(cluster.dir)) ?? '');
+    await rootClient(t, cluster).auth.roleDelete((await readIdentityRole(onDisk(cluster.dir))) ?? '');
     await runOk('upkeep');
     await runOk('kv put /app/a new');
     const [name = ''] = readdirSync(cluster.at('backups'));

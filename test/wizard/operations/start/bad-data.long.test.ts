@@ -2,6 +2,7 @@ import { cpSync, mkdirSync, openSync, readFileSync, rmSync, truncateSync, writeF
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { connectAsRoot } from '../../../../wizard/members/client/client.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 import { endsBroken } from '../../../support/final-checks/index.ts';
@@ -18,7 +19,7 @@ async function asRoot<Result>(
   work: (client: Awaited<ReturnType<typeof connectAsRoot>>) => Promise<Result>,
 ): Promise<Result> {
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
-  const client = await connectAsRoot(plan, cluster.dir);
+  const client = await connectAsRoot(plan, onDisk(cluster.dir));
   try {
     return await work(client);
   } finally {

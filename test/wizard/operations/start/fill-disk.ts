@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { connectAsRoot } from '../../../../wizard/members/client/client.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
@@ -8,7 +9,7 @@ import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 const [what, dir = '', count = '0'] = process.argv.slice(2);
 const { plan } = parsePlanText(readFileSync(join(dir, 'quorate.yaml'), 'utf8'), 'quorate.yaml');
-const client = await connectAsRoot(plan, dir);
+const client = await connectAsRoot(plan, onDisk(dir));
 const value = (key: number): string => String(key).repeat(30_000);
 
 async function putAll(): Promise<number> {

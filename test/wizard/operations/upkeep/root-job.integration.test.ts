@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { templateFile } from '#templates';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { portalLink } from '../../../../wizard/operations/portal/contact.ts';
 import { scheduleRenewal } from '../../../../wizard/operations/timer/renewal.ts';
 import { checkRootJobDir, checkRootJobInput } from '../../../../wizard/operations/timer/root-job.ts';
@@ -53,7 +54,11 @@ test('root schedules no upkeep with a plan or passphrase file that another user 
   t.is(await checkRootJobInput(cluster.at('passphrase')), undefined);
   chownSync(cluster.at('..'), nobody, 0);
   t.regex((await run('upkeep --install')).stderr, /^error: upkeep would run as root, but another user can change/);
-  const [obstacle] = await scheduleRenewal(readPlan(cluster.dir), { dir: cluster.dir, signal });
+  const [obstacle] = await scheduleRenewal(readPlan(cluster.dir), {
+    dir: cluster.dir,
+    dirState: onDisk(cluster.dir),
+    signal,
+  });
   t.regex(obstacle?.what ?? '', /another user can change/);
   chownSync(cluster.dir, nobody, 0);
   t.is(await checkRootJobDir(cluster.dir), undefined, 'the job runs as the owner');

@@ -7,6 +7,7 @@ import { openAuthority } from '#pki';
 import { issueAdHocCertificate } from '../../../../wizard/certificates/issue-one.ts';
 import { updateCrl } from '../../../../wizard/certificates/revoking.ts';
 import { type IssueArguments, parseIssueArguments } from '../../../../wizard/certificates/single-request.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { hasSystemd } from '../../../../wizard/operations/timer/timer.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 import { daysAgo } from '../../../support/dates.ts';
@@ -131,7 +132,7 @@ test('one failed renewal does not prevent the others', async (t) => {
 requires('openssl').test('a revocation list is renewed before it expires, for as long as before', async (t) => {
   const cluster = await running(t);
   const { plan } = parsePlanText(textOf(cluster, 'quorate.yaml'), 'a plan');
-  const list = { plan, dir: cluster.dir, now: daysAgo(9), days: 10 };
+  const list = { plan, dir: cluster.dir, dirState: onDisk(cluster.dir), now: daysAgo(9), days: 10 };
   await updateCrl(list, async () => undefined, true);
   const done = await cluster.run(['upkeep']);
   t.is(done.code, 0, done.stderr);

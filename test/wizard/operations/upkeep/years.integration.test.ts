@@ -4,6 +4,7 @@ import test from 'ava';
 import { readManagedCertificates } from '../../../../wizard/certificates/managed.ts';
 import { updateCrl } from '../../../../wizard/certificates/revoking.ts';
 import { withDirLedger } from '../../../../wizard/dir/authority.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { renewCertificates } from '../../../../wizard/operations/upkeep/certificates.ts';
 import { renewCrl } from '../../../../wizard/operations/upkeep/revocations.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
@@ -20,7 +21,7 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
   t.is((await run(['apply'])).code, 0);
   t.is((await run(['cert', 'issue', 'client', 'ci', '--days', '90'])).code, 0);
   const { plan } = parsePlanText(readFileSync(at('quorate.yaml'), 'utf8'), 'a plan');
-  await updateCrl({ plan, dir, now: new Date(), days: 60 }, async () => undefined, true);
+  await updateCrl({ plan, dir, dirState: onDisk(dir), now: new Date(), days: 60 }, async () => undefined, true);
 
   const start = Date.now();
   let now = new Date(start);
@@ -36,7 +37,7 @@ test('for years nothing in DIR expires, and the end of the CA is reported three 
   // The timer runs more often than this.
   for (let day = 0; day < authorityDays; day += 28) {
     now = new Date(start + day * dayMs);
-    for (const { name, standing } of await readManagedCertificates(plan, dir, now))
+    for (const { name, standing } of await readManagedCertificates(plan, onDisk(dir), now))
       t.true(['current', 'due'].includes(standing), `day ${day}: ${name} is ${standing}`);
     const list = await withDirLedger({ dir }, (ledger) => ledger.listState());
     t.true(Date.parse(list.nextUpdate ?? '') > now.getTime(), `day ${day}: the revocation list has expired`);

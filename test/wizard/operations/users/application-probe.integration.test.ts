@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { probeMembers } from '../../../../wizard/access/probes/members.ts';
 import { applicationFiles } from '../../../../wizard/artifacts/application-kit.ts';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { applicationProbe } from '../../../../wizard/operations/users/application-probe.ts';
 import { applicationUsersOf } from '../../../../wizard/plan/applications.ts';
 import { passedProbe, startStore } from '../../../interop/application-stores.ts';
@@ -26,7 +27,7 @@ async function expectRefuted(t: ExecutionContext, dir: string, wrong: RegExp, re
     const settings = readFileSync(path, 'utf8');
     writeFileSync(path, settings.replace(wrong, replacement));
     t.like(
-      await probeMembers(workspace, [applicationProbe(dir, user)]),
+      await probeMembers(workspace, [applicationProbe(onDisk(dir), user)]),
       [{ outcome: 'refuted' }],
       `${user.name}: ${wrong}`,
     );

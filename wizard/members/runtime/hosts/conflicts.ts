@@ -8,6 +8,7 @@ import {
   readOwnedAuthorities,
   serialsNotRevokedInDir,
 } from '../../../dir/authority-history.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { crlFileName } from '../../../dir/layout.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
@@ -39,6 +40,7 @@ interface ConflictOptions {
   readonly plan: Plan;
   /** The absolute path of DIR. */
   readonly dir: string;
+  readonly dirState: DirState;
   /**
    * Whether members are being uninstalled. That also deletes archived data, so hosts with only such data are checked
    * too.
@@ -94,11 +96,11 @@ function toConflict({ kind, what }: OwnerRequirement): Conflict {
  */
 export async function detectConflicts<Host extends InspectedHost>(
   hosts: readonly Host[],
-  { plan, dir, isRemoval = false }: ConflictOptions,
+  { plan, dir, dirState, isRemoval = false }: ConflictOptions,
 ): Promise<readonly WithConflict<Host>[]> {
   if (hosts.every(({ installation }) => installation === undefined))
     return hosts.map((host) => ({ ...host, conflict: undefined }));
-  const [known, { generations }] = await Promise.all([readOwnedAuthorities(dir), currentLineage(plan, dir)]);
+  const [known, { generations }] = await Promise.all([readOwnedAuthorities(dir), currentLineage(plan, dirState)]);
   const conflictOn = async ({ member, installation: found }: Host): Promise<Conflict | undefined> => {
     if (found === undefined || (found.state === 'archived' && !isRemoval)) return undefined;
     const list = await readInstalledCrl(found);

@@ -2,6 +2,7 @@
 
 import { basename } from 'node:path';
 import * as z from 'zod';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { portalFiles } from '../../../dir/layout.ts';
 import { digestOnlyHostRecord } from '../../../dir/migrations/host-records.ts';
 import { StateSection } from '../../../dir/state.ts';
@@ -39,7 +40,7 @@ const section = new StateSection<Record<string, HostRecord>>(
   z.record(z.string(), z.union([recordSchema, digestOnlyHostRecord])),
 );
 
-const readRecords = async (dir: string) => new Map(Object.entries((await section.read(dir)) ?? {}));
+const readRecords = async (dirState: DirState) => new Map(Object.entries((await section.read(dirState)) ?? {}));
 
 async function digestsOf(site: DeploymentContext, member: Member, withPortal = true): Promise<Digests> {
   const files = [...(await hostFiles(site, member))].filter(
@@ -76,52 +77,53 @@ export async function recordDeployed(site: DeploymentContext, outcomes: readonly
     if (pending.length > 0) delete digests.exceptList;
     records[member.name] = { ...digests, ...(release ? { release } : {}), suffix: site.layout.suffix };
   }
-  if (outcomes.length > 0) await section.update(site.dir, (known) => ({ ...known, ...records }));
+  if (outcomes.length > 0) await section.update(site.dirState, (known) => ({ ...known, ...records }));
 }
 
 /** Marks members as deployed after a recovery has found them on their hosts. The caller must hold DIR's lock. */
-export async function addDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
-  const lineage = await readLineage(dir);
-  await writeLineage(dir, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
+export async function addDeployedMembers(dirState: DirState, names: readonly string[]): Promise<void> {
+  const lineage = await readLineage(dirState);
+  await writeLineage(dirState, { ...lineage, members: [...new Set([...lineage.members, ...names])] });
 }
 
 /** Deletes the deployment records of these members. The caller must hold DIR's lock. */
-export async function forgetDeployedMembers(dir: string, names: readonly string[]): Promise<void> {
+export async function forgetDeployedMembers(dirState: DirState, names: readonly string[]): Promise<void> {
   const isKept = (name: string): boolean => !names.includes(name);
   await section.update(
-    dir,
+    dirState,
     (known) => known && Object.fromEntries(Object.entries(known).filter(([name]) => isKept(name))),
   );
-  const lineage = await readLineage(dir);
-  if (!lineage.members.every(isKept)) await writeLineage(dir, { ...lineage, members: lineage.members.filter(isKept) });
+  const lineage = await readLineage(dirState);
+  if (!lineage.members.every(isKept))
+    await writeLineage(dirState, { ...lineage, members: lineage.members.filter(isKept) });
 }
 
 /** Deletes all deployment records, after all members were removed from their hosts. */
-export async function clearDeployedMembers(dir: string): Promise<void> {
-  await section.write(dir, undefined);
-  await writeLineage(dir, { ...(await readLineage(dir)), members: [] });
+export async function clearDeployedMembers(dirState: DirState): Promise<void> {
+  await section.write(dirState, undefined);
+  await writeLineage(dirState, { ...(await readLineage(dirState)), members: [] });
 }
 
 /** The names of members that `quorate deploy` has started on their hosts. */
-export const deployedMembers = async (dir: string): Promise<ReadonlySet<string>> =>
-  new Set([...(await readLineage(dir)).members, ...(await readRecords(dir)).keys()]);
+export const deployedMembers = async (dirState: DirState): Promise<ReadonlySet<string>> =>
+  new Set([...(await readLineage(dirState)).members, ...(await readRecords(dirState)).keys()]);
 
-export const isDeployed = async (dir: string): Promise<boolean> => (await deployedMembers(dir)).size > 0;
+export const isDeployed = async (dirState: DirState): Promise<boolean> => (await deployedMembers(dirState)).size > 0;
 
 /** The suffix of the deployed instance: `-INSTANCE`, or empty. Undefined if nothing was deployed. */
-export async function deployedInstanceSuffix(dir: string): Promise<string | undefined> {
-  const [record] = (await readRecords(dir)).values();
+export async function deployedInstanceSuffix(dirState: DirState): Promise<string | undefined> {
+  const [record] = (await readRecords(dirState)).values();
   return record?.suffix;
 }
 
 /** Maps each member's name to the version of the release that its host last had. */
-export async function deployedReleases(dir: string): Promise<ReadonlyMap<string, string>> {
-  const records = [...(await readRecords(dir))];
+export async function deployedReleases(dirState: DirState): Promise<ReadonlyMap<string, string>> {
+  const records = [...(await readRecords(dirState))];
   return new Map(records.flatMap(([name, record]) => (record.release === undefined ? [] : [[name, record.release]])));
 }
 
-export const hasUnrecordedRelease = async (dir: string): Promise<boolean> =>
-  [...(await readRecords(dir)).values()].some(({ isReleaseUnknown }) => isReleaseUnknown);
+export const hasUnrecordedRelease = async (dirState: DirState): Promise<boolean> =>
+  [...(await readRecords(dirState)).values()].some(({ isReleaseUnknown }) => isReleaseUnknown);
 
 /** The digests with which a host's record is compared. */
 async function wantedDigests(site: DeploymentContext, member: Member, record: HostRecord): Promise<Digests> {
@@ -163,10 +165,10 @@ const isOfCertificates = ({ scope }: PendingChange): boolean => scope === 'certi
 
 /** Lists the changes in DIR that the hosts have not received. Empty if the cluster was not installed by `deploy`. */
 export async function pendingHostChanges(site: DeploymentContext): Promise<readonly PendingChange[]> {
-  const { plan, dir } = site;
-  const deployed = await deployedMembers(dir);
+  const { plan, dirState } = site;
+  const deployed = await deployedMembers(dirState);
   if (deployed.size === 0) return [];
-  const records = await readRecords(dir);
+  const records = await readRecords(dirState);
   const compare = async (member: Member): Promise<HostComparison> =>
     deployed.has(member.name)
       ? compareHost(site, member, records.get(member.name))

@@ -78,14 +78,14 @@ export class HostDriver implements HostRollout {
   }
 
   async inspect(): Promise<readonly MemberFacts[]> {
-    const { plan, dir, layout } = this.#context;
+    const { plan, dirState, layout } = this.#context;
     await this.#refuseOtherInstance();
     const { targets, failures } = await inspectHosts(this.#context, this.#request);
     this.#targets = targets;
     const { isDeployment, replaceCa, restore } = this.#request;
-    const needsAll = replaceCa === true || restore === true || !(await isDeployed(dir)) || targets.length === 0;
+    const needsAll = replaceCa === true || restore === true || !(await isDeployed(dirState)) || targets.length === 0;
     if (isDeployment === true && needsAll && failures.size > 0) throw unusableHostsError([...failures.values()]);
-    allowTunnels({ ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] }, dir);
+    allowTunnels({ ...plan, members: [...plan.members, ...targets.map(({ present }) => present)] }, dirState);
     const probes = this.#probes;
     const reached = targets.map(({ member, present, state, release, hasRestoredData, host, facts }) => ({
       member,
@@ -115,8 +115,8 @@ export class HostDriver implements HostRollout {
   }
 
   async #refuseOtherInstance(): Promise<void> {
-    const { dir, layout } = this.#context;
-    const suffix = (await deployedInstanceSuffix(dir)) ?? layout.suffix;
+    const { dirState, layout } = this.#context;
+    const suffix = (await deployedInstanceSuffix(dirState)) ?? layout.suffix;
     if (suffix === layout.suffix) return;
     const what = `the cluster was deployed ${suffix === '' ? 'without an instance' : `with instance: ${suffix.slice(1)}`}`;
     const hint = `set instance in the plan as it was; to change it: ${command('snapshot save')}, ${command('deploy --remove')}, then edit the plan and restore the snapshot`;
@@ -124,12 +124,12 @@ export class HostDriver implements HostRollout {
   }
 
   async isFirstDeployment(): Promise<boolean> {
-    return !(await isDeployed(this.#context.dir));
+    return !(await isDeployed(this.#context.dirState));
   }
 
   async preflight(context: PreflightContext): Promise<MinorChange | undefined> {
     const { names, joining, versions } = context;
-    const { plan, dir, layout, report } = this.#context;
+    const { plan, dir, dirState, layout, report } = this.#context;
     const targets = names.map((name) => this.#target(name));
     const arriving = targets
       .filter(({ state }) => !state.isForeign && (!state.isRunning || state.isMoved))
@@ -161,7 +161,7 @@ export class HostDriver implements HostRollout {
     ]);
     const installations = targets.map(({ member, facts }) => ({ member, installation: facts.installation }));
     // Check conflicts first: another cluster on the host would explain port and data errors.
-    await rejectConflicts(installations, { plan, dir, replaceCa: this.#request.replaceCa === true });
+    await rejectConflicts(installations, { plan, dir, dirState, replaceCa: this.#request.replaceCa === true });
     // If a host lacks its address, omit the network failures, which are only a consequence.
     const isExplained = checks.some(lacksAddress);
     throwFindings([
@@ -174,7 +174,7 @@ export class HostDriver implements HostRollout {
     );
     if (!keepsData && isFirstDeployment) await refuseFlawedEtcdOnHosts(this.#context, targets);
     for (const warning of new Set(checks.flatMap(hostWarnings))) report.warnOnce(warning);
-    const deployed = await deployedMembers(dir);
+    const deployed = await deployedMembers(dirState);
     // Members that are being taken over are exempt, because their data is still in its old folder.
     const lost = targets.filter(
       ({ member: { name }, facts, state, hasRestoredData }) =>
@@ -217,9 +217,9 @@ export class HostDriver implements HostRollout {
   }
 
   async begin(): Promise<void> {
-    const { dir, isUrgent } = this.#context;
+    const { dirState, isUrgent } = this.#context;
     await recordChosenReleases(
-      dir,
+      dirState,
       this.#targets.flatMap(({ programs }) => programs),
     );
     const hosts = this.#targets
@@ -296,7 +296,7 @@ export class HostDriver implements HostRollout {
   }
 
   async finish(done: readonly RolloutStep[], remaining: readonly RolloutStep[]): Promise<void> {
-    const { dir } = this.#context;
+    const { dirState } = this.#context;
     const outcomes = this.#targets.flatMap(({ member, state }): HostOutcome[] => {
       const [own, left] = [done, remaining].map((steps) => steps.filter((step) => step.member === member.name));
       // A member counts as deployed once it has had data.
@@ -316,10 +316,11 @@ export class HostDriver implements HostRollout {
       this.#context.report.done(line);
     if (remaining.length > 0) return;
     await recordNodeVersion(
-      dir,
+      dirState,
       this.#targets.flatMap(({ programs }) => programs),
     );
-    if (this.#request.isDeployment === true && (await adoptedMembers(dir))?.size) await recordAdoptedMembers(dir, []);
+    if (this.#request.isDeployment === true && (await adoptedMembers(dirState))?.size)
+      await recordAdoptedMembers(dirState, []);
     await this.#reportRestarts(done);
   }
 

@@ -46,7 +46,7 @@ export async function prepareFirstStarts(context: HostContext, starting: readonl
   const prepared = await mapConcurrent(founders, async ({ host, member }) => {
     const { archive, ids } = await pack(member);
     const [verdict = '', url = ''] = (await host.run('first_start', [layout.etc, ...ids, ...peers])).trim().split(' ');
-    const error = refusal(verdict, member.name, url, await isRunRecorded(context.dir));
+    const error = refusal(verdict, member.name, url, await isRunRecorded(context.dirState));
     if (error !== undefined) throw error;
     return () => (verdict === 'join' ? host.run('join_at_first_start') : host.send('use_first_data', archive));
   });

@@ -58,7 +58,7 @@ function presentAddress(member: Member, { runs, runsAt, foreign }: HostFacts): M
  * @throws {@link WizardError} `stale-dir` if a host was deployed from a newer copy of DIR.
  */
 export async function inspectHosts(context: HostContext, request: RolloutRequest): Promise<Inspection> {
-  const { dir, signal, report } = context;
+  const { dir, dirState, signal, report } = context;
   report.progress(`inspecting ${request.members.map(({ name }) => name).join(', ')}`);
   const hosts = request.members.map((member) => new Host(context, member));
   const failures = await connectAll(hosts, signal);
@@ -75,7 +75,7 @@ export async function inspectHosts(context: HostContext, request: RolloutRequest
     context,
     request,
     releases: new ReleaseResolver(context, request.release ?? {}, own, request.members, unfinished),
-    adopted: (await adoptedMembers(dir)) ?? new Set(),
+    adopted: (await adoptedMembers(dirState)) ?? new Set(),
     usesRestored: request.restore === true || (await pathExists(join(dir, replacingDataMarker))),
   };
   const usable = judged.filter(({ host }) => !failures.has(host));

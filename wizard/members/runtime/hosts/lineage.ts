@@ -6,6 +6,7 @@ import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent } from '#pki';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { kitFiles } from '../../../dir/layout.ts';
 import { withLock } from '../../../dir/lock.ts';
 import { StateSection } from '../../../dir/state.ts';
@@ -32,11 +33,12 @@ const section = new StateSection('lineage', shape);
  * Reads DIR's lineage, which is empty if none is recorded.
  * @throws {@link WizardError} `files-refused` if DIR's state file is damaged.
  */
-export const readLineage = async (dir: string): Promise<DirLineage> =>
-  (await section.read(dir)) ?? { members: [], digest: '', generations: [] };
+export const readLineage = async (dirState: DirState): Promise<DirLineage> =>
+  (await section.read(dirState)) ?? { members: [], digest: '', generations: [] };
 
 /** Saves DIR's lineage. The caller must hold DIR's lock. */
-export const writeLineage = (dir: string, lineage: DirLineage): Promise<void> => section.write(dir, lineage);
+export const writeLineage = (dirState: DirState, lineage: DirLineage): Promise<void> =>
+  section.write(dirState, lineage);
 
 /**
  * Hashes the plan, the members' files and the users' certificates. DIR's location and `cluster.ssh` are excluded, so
@@ -57,24 +59,25 @@ async function digestOf(plan: Plan, dir: string): Promise<string> {
  * the previous id and the contents. Commands that change nothing therefore make no other copy outdated, and two copies
  * that make the same change still agree.
  */
-export async function currentLineage(plan: Plan, dir: string): Promise<DirLineage> {
-  const [lineage, digest] = await Promise.all([readLineage(dir), digestOf(plan, dir)]);
+export async function currentLineage(plan: Plan, dirState: DirState): Promise<DirLineage> {
+  const [lineage, digest] = await Promise.all([readLineage(dirState), digestOf(plan, dirState.dir)]);
   if (digest === lineage.digest) return lineage;
   const id = hash('sha256', `${lineage.generations.at(-1) ?? ''} ${digest}`).slice(0, 16);
   return { ...lineage, digest, generations: [...lineage.generations, id] };
 }
 
 /** Saves the current lineage and returns it. Call it before a host records the new generation. */
-export const advanceLineage = (plan: Plan, dir: string): Promise<DirLineage> =>
-  withLock(dir, {}, async () => {
-    const lineage = await currentLineage(plan, dir);
-    if (lineage.digest !== (await readLineage(dir)).digest) await writeLineage(dir, lineage);
+export const advanceLineage = (plan: Plan, dirState: DirState): Promise<DirLineage> =>
+  withLock(dirState.dir, {}, async () => {
+    const lineage = await currentLineage(plan, dirState);
+    if (lineage.digest !== (await readLineage(dirState)).digest) await writeLineage(dirState, lineage);
     return lineage;
   });
 
 /** Adds another copy's generations to this copy's ancestors. The caller must hold DIR's lock. */
-export async function inheritGenerations(dir: string, ids: readonly string[]): Promise<void> {
-  const lineage = await readLineage(dir);
+export async function inheritGenerations(dirState: DirState, ids: readonly string[]): Promise<void> {
+  const lineage = await readLineage(dirState);
   const generations = [...new Set([...lineage.generations, ...ids])];
-  if (generations.length > lineage.generations.length) await writeLineage(dir, { ...lineage, digest: '', generations });
+  if (generations.length > lineage.generations.length)
+    await writeLineage(dirState, { ...lineage, digest: '', generations });
 }

@@ -31,10 +31,10 @@ export async function readExitReason(host: Host, { crashes, hasFailed }: HostFac
   return lastExitReasonOfLogs((await host.run('log', [String(exitLines)])).split('\n'));
 }
 
-async function classify({ dir, layout }: HostContext, { host, facts }: HostWithFacts): Promise<DataFacts> {
+async function classify({ dirState, layout }: HostContext, { host, facts }: HostWithFacts): Promise<DataFacts> {
   const { member } = host;
   if (facts.data.length === 0) {
-    const hadData = facts.wasStarted || member.joins === true || (await deployedMembers(dir)).has(member.name);
+    const hadData = facts.wasStarted || member.joins === true || (await deployedMembers(dirState)).has(member.name);
     return hadData ? { state: 'lost', why: `${layout.dataFolder(member)} is empty` } : { state: 'never-started' };
   }
   if (facts.installation?.state !== 'installed') return { state: 'damaged', why: 'it is not installed on its host' };

@@ -88,8 +88,12 @@ async function formerMember(context: HostContext, member: Member, facts: HostFac
  * Whether a member was removed from the cluster. Listing the members needs a quorum. Without one, a member counts as
  * removed if it is not in the plan and has no valid server certificate, since a removal revokes that.
  */
-async function wasRemoved({ plan, dir, signal }: HostContext, name: string, peerUrl?: string): Promise<boolean> {
-  const listed = withRootClient(plan, dir, (client) => client.memberList({ signal }));
+async function wasRemoved(
+  { plan, dir, dirState, signal }: HostContext,
+  name: string,
+  peerUrl?: string,
+): Promise<boolean> {
+  const listed = withRootClient(plan, dirState, (client) => client.memberList({ signal }));
   const [live] = await successfulResults([listed], signal);
   if (live !== undefined)
     return !live.some((entry) => (peerUrl === undefined ? entry.name === name : entry.peerUrls.includes(peerUrl)));

@@ -1,6 +1,7 @@
 // What DIR remembers about the hosts' programs, where the hosts can't report it.
 
 import * as z from 'zod';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { StateSection } from '../../../dir/state.ts';
 import { version } from '../../../version.ts';
 import type { Release } from '../../packaging/release.ts';
@@ -15,21 +16,21 @@ const programsSchema = z.object({
 
 const section = new StateSection('programs', programsSchema);
 
-export const readPrograms = async (dir: string): Promise<z.infer<typeof programsSchema>> =>
-  (await section.read(dir)) ?? {};
+export const readPrograms = async (dirState: DirState): Promise<z.infer<typeof programsSchema>> =>
+  (await section.read(dirState)) ?? {};
 
 /** Records the releases that `--program` has named. Call it before a host gets one, in case of an interruption. */
-export async function recordChosenReleases(dir: string, releases: readonly Release[]): Promise<void> {
+export async function recordChosenReleases(dirState: DirState, releases: readonly Release[]): Promise<void> {
   const added = releases.filter(({ isChosen }) => isChosen === true).map(({ id }) => [id, version()]);
   if (added.length === 0) return;
-  await section.update(dir, (known) => {
+  await section.update(dirState, (known) => {
     const kept = Object.entries(known?.chosen ?? {}).filter(([, chosenWith]) => isStillChosen(chosenWith, version()));
     return { ...known, chosen: Object.fromEntries([...kept, ...added]) };
   });
 }
 
 /** Records the Node.js of the releases that the hosts have after a complete rollout. */
-export async function recordNodeVersion(dir: string, releases: readonly Release[]): Promise<void> {
+export async function recordNodeVersion(dirState: DirState, releases: readonly Release[]): Promise<void> {
   const node = releases.find(({ nodeVersion }) => nodeVersion !== undefined && nodeVersion !== 'unknown')?.nodeVersion;
-  if (node !== undefined) await section.update(dir, (known) => ({ ...known, node }));
+  if (node !== undefined) await section.update(dirState, (known) => ({ ...known, node }));
 }

@@ -28,8 +28,8 @@ export async function publishGeneration(
   hosts: readonly Recipient[],
   { needsCopy }: { readonly needsCopy: boolean },
 ): Promise<readonly WizardError[]> {
-  const { plan, dir } = context;
-  const lineage = await advanceLineage(plan, dir);
+  const { plan, dir, dirState } = context;
+  const lineage = await advanceLineage(plan, dirState);
   await (needsCopy ? storeCopyOnHosts(context) : tryStoreCopyOnHosts(context));
   const behind = hosts.filter(({ installation }) => installation?.record?.generation !== lineage.generations.at(-1));
   const failures = await mapConcurrent(behind, async ({ host }) => {

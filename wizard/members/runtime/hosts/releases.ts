@@ -49,7 +49,7 @@ export class ReleaseResolver {
 
   /** Returns the member's release, or undefined if the host keeps an etcd that it has. */
   async forMember(target: HostWithFacts): Promise<Release | undefined> {
-    const { plan, dir, layout } = this.#context;
+    const { plan, dirState, layout } = this.#context;
     if (plan.cluster.engine === 'included') return this.#quorate('release', target, layout.release);
     const { architecture, release, foreign, data } = target.facts;
     const planned = this.#etcdVersion;
@@ -62,14 +62,14 @@ export class ReleaseResolver {
     return this.#once(`etcd ${architecture} ${needsVersion}`, async () => {
       const versions = [
         ...this.#inspected.flatMap(({ facts }) => facts.release?.version || []),
-        ...(await deployedReleases(dir)).values(),
+        ...(await deployedReleases(dirState)).values(),
       ];
       return layout.release({
         ...this.#options,
         ...releaseCallbacks(this.#context),
         architecture,
         peerVersions: needsVersion ? versions : undefined,
-        hasUnrecordedVersion: await hasUnrecordedRelease(dir),
+        hasUnrecordedVersion: await hasUnrecordedRelease(dirState),
       });
     });
   }
@@ -97,13 +97,13 @@ export class ReleaseResolver {
     target: HostWithFacts,
     build: HostContext['layout']['release'],
   ): Promise<Release | undefined> {
-    const { dir } = this.#context;
+    const { dirState } = this.#context;
     const { architecture } = target.facts;
     const hasRelease = ({ facts }: HostWithFacts): boolean => installedOn(facts, use) !== undefined;
     const source = this.#options.program === undefined ? await this.#findSource(target, hasRelease) : undefined;
     const installed = source && installedOn(source.facts, use);
     const isOwn = installed?.id === installedOn(target.facts, use)?.id;
-    const { node, chosen } = await readPrograms(dir);
+    const { node, chosen } = await readPrograms(dirState);
     const deployed = source &&
       installed && {
         ...this.#describe(source, installed),
@@ -119,13 +119,13 @@ export class ReleaseResolver {
 
   /** Returns a copy of the other members' etcd, if the host needs it and one of them has it. */
   async #copyEtcd(target: HostWithFacts, isEmpty: boolean): Promise<Release | undefined> {
-    const { plan, dir, layout } = this.#context;
+    const { plan, dirState, layout } = this.#context;
     const { etcd, node, program } = this.#options;
     // The layout rejects options that have no effect.
     if (etcd !== undefined || ((node ?? program) !== undefined && layout.toolsRelease === undefined)) return undefined;
     if (layout.script !== 'systemd' || plannedEtcdPath(plan) !== undefined) return undefined;
     const planned = this.#etcdVersion;
-    const isAdopted = (await adoptedMembers(dir))?.has(target.host.member.name) === true;
+    const isAdopted = (await adoptedMembers(dirState))?.has(target.host.member.name) === true;
     const isNew = !this.#isMember(target) && !isAdopted && target.facts.data.length === 0;
     if (planned === undefined && !isEmpty && !isNew) return undefined;
     const source = await this.#findPeer(target, ({ facts: { release } }) => {
@@ -167,8 +167,8 @@ export class ReleaseResolver {
   }
 
   async #inspectOthers(): Promise<readonly HostWithFacts[]> {
-    const { plan, dir, signal } = this.#context;
-    const deployed = await deployedMembers(dir);
+    const { plan, dirState, signal } = this.#context;
+    const deployed = await deployedMembers(dirState);
     const hosts = plan.members
       .filter(({ name }) => deployed.has(name) && !this.#asked.some((member) => member.name === name))
       .map((member) => new Host(this.#context, member));

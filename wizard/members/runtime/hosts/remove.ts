@@ -29,11 +29,11 @@ export async function uninstallMembers(
   consent: UninstallPrompts,
   isAll = members.length === context.plan.members.length,
 ): Promise<boolean> {
-  const { plan, dir, layout, signal } = context;
+  const { plan, dir, dirState, layout, signal } = context;
   const hosts = members.map((member) => new Host(context, member));
   await connectAllOrThrow(hosts, signal);
   const found = await mapConcurrent(hosts, async (host) => ({ member: host.member, ...(await host.inspect()) }));
-  await rejectConflicts(found, { plan, dir, isRemoval: true });
+  await rejectConflicts(found, { plan, dir, dirState, isRemoval: true });
   for (const { member, installation, data, settings } of found) {
     const folder = layout.dataFolder(member);
     const used = settings.get('ETCD_DATA_DIR');
@@ -50,11 +50,11 @@ export async function uninstallMembers(
   beginWork();
 
   await mapConcurrent(hosts, (host) => host.run('remove'));
-  if (isAll) await clearDeployedMembers(dir);
+  if (isAll) await clearDeployedMembers(dirState);
   if (!(await consent.agreeToLoseData())) return false;
   await mapConcurrent(hosts, (host) => host.run('remove_data'));
   // The next cluster on these hosts will not be an adopted one.
-  if (isAll) await recordAdoptedMembers(dir, undefined);
+  if (isAll) await recordAdoptedMembers(dirState, undefined);
   return true;
 }
 

@@ -47,47 +47,47 @@ const textsOf = (layout: HostLayout): RuntimeTexts => ({
 
 const driverOf = (plan: Plan, layout: HostLayout): SshMembers => ({
   kind: 'ssh',
-  manager: async (dir) => ((await isDeployed(dir)) ? 'ssh' : 'user'),
-  pendingChanges: (dir) => pendingHostChanges({ plan, dir, layout }),
+  manager: async (dirState) => ((await isDeployed(dirState)) ? 'ssh' : 'user'),
+  pendingChanges: (dirState) => pendingHostChanges({ plan, dir: dirState.dir, dirState, layout }),
   openSharedHosts: async (session) => (await import('./shared-dir.ts')).sharedHosts({ ...session, plan, layout }),
-  async storeCopyAhead({ dir, signal }) {
-    if (await isDeployed(dir))
-      await (await import('./stored-copies.ts')).tryStoreCopyOnHosts({ dir, signal, plan, layout });
+  async storeCopyAhead({ dir, dirState, signal }) {
+    if (await isDeployed(dirState))
+      await (await import('./stored-copies.ts')).tryStoreCopyOnHosts({ dir, dirState, signal, plan, layout });
   },
   async openHostDisks(session) {
-    if (!(await isDeployed(session.dir))) return undefined;
+    if (!(await isDeployed(session.dirState))) return undefined;
     return (await import('./disks.ts')).hostDisks({ ...session, plan, layout });
   },
   readLog: async (session, member, lines) =>
     (await import('./member-data.ts')).readHostLog({ ...session, plan, layout }, member, lines),
   async findLostData(session, members) {
-    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    if (members.length === 0 || !(await isDeployed(session.dirState))) return [];
     return (await import('./member-data.ts')).findLostData({ ...session, plan, layout }, members);
   },
   async findEtcdPackages(session, members) {
-    if (members.length === 0 || !(await isDeployed(session.dir))) return [];
+    if (members.length === 0 || !(await isDeployed(session.dirState))) return [];
     return (await import('./member-data.ts')).findEtcdPackages({ ...session, plan, layout }, members);
   },
   async readInstalledVersions(session, members) {
     // The kubelet restarts a pod whenever its image changes.
-    if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dir))) return new Map();
+    if (layout.script !== 'systemd' || members.length === 0 || !(await isDeployed(session.dirState))) return new Map();
     return (await import('./member-data.ts')).readInstalledVersions({ ...session, plan, layout }, members);
   },
-  async startedMembers(dir) {
-    const deployed = await deployedMembers(dir);
+  async startedMembers(dirState) {
+    const deployed = await deployedMembers(dirState);
     return plan.members.map(({ name }) => name).filter((name) => deployed.has(name));
   },
   forgetMembers: forgetDeployedMembers,
-  foreignMembers: async (dir) => [...((await adoptedMembers(dir)) ?? [])],
+  foreignMembers: async (dirState) => [...((await adoptedMembers(dirState)) ?? [])],
   async prepareMember(session, member, release) {
-    if (!(await isDeployed(session.dir))) return;
+    if (!(await isDeployed(session.dirState))) return;
     await (await import('./new-host.ts')).prepareNewHost({ ...session, plan, layout }, member, release);
   },
   async uninstall(session, member) {
-    if (!(await isDeployed(session.dir))) return;
+    if (!(await isDeployed(session.dirState))) return;
     await (await import('./remove.ts')).clearHost({ ...session, plan, layout }, member);
   },
-  deployedInstance: async (dir) => (await deployedInstanceSuffix(dir))?.slice(1),
+  deployedInstance: async (dirState) => (await deployedInstanceSuffix(dirState))?.slice(1),
   releases: deployedReleases,
 });
 

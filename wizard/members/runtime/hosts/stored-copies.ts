@@ -10,7 +10,7 @@ import { isDeployed } from './deployed.ts';
 import { Host, type HostContext } from './host.ts';
 import { identifyHosts } from './identify.ts';
 
-export type CopyContext = Pick<HostContext, 'plan' | 'dir' | 'layout' | 'signal'>;
+export type CopyContext = Pick<HostContext, 'plan' | 'dir' | 'dirState' | 'layout' | 'signal'>;
 
 /**
  * Returns the reachable hosts in name order. Taking leases in a fixed order keeps two commands from deadlocking.
@@ -50,7 +50,7 @@ export const hostCopyStore = (context: CopyContext): CopyStore => ({
 
 /** `storeCopyAhead` for the plan's hosts. Before the first deployment, they have no member and keep no copy. */
 export async function storeCopyOnHosts(context: CopyContext): Promise<void> {
-  if (await isDeployed(context.dir)) await storeCopyAhead(context, hostCopyStore(context));
+  if (await isDeployed(context.dirState)) await storeCopyAhead(context, hostCopyStore(context));
 }
 
 /** Like `storeCopyOnHosts`, for a step that must not fail for it. The command tries again at its end, and reports that. */

@@ -23,12 +23,12 @@ import type { DeployTarget } from './inspection.ts';
  * @throws {@link WizardError} `host-unfit` if they would not.
  */
 export async function checkTakeOver(
-  { plan, dir, signal, report }: HostContext,
+  { plan, dir, dirState, signal, report }: HostContext,
   all: readonly DeployTarget[],
 ): Promise<void> {
   // An adopted member that is not running was interrupted during its takeover, after passing these checks.
   const foreign = all.filter(({ state }) => state.isForeign && state.isRunning);
-  const adopted = (await adoptedMembers(dir)) ?? new Set();
+  const adopted = (await adoptedMembers(dirState)) ?? new Set();
   const others = plan.members
     .map(({ name }) => name)
     .filter((name) => adopted.has(name) && all.every(({ member }) => member.name !== name));
@@ -38,7 +38,7 @@ export async function checkTakeOver(
     throw new WizardError('usage', what, { hint });
   }
   if (foreign.length === 0) return;
-  const live = await withRootClient(plan, dir, (client) => client.memberList({ signal }));
+  const live = await withRootClient(plan, dirState, (client) => client.memberList({ signal }));
   const found = await mapConcurrent(foreign, async ({ member }) => {
     const finding = await peerFinding({ plan, dir, signal }, live, member);
     return finding === undefined ? [] : [`  ${member.name}: ${finding}`];

@@ -4,6 +4,7 @@ import { hash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { pathExists } from '#pki';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { installerNoticeFile, memberTree } from '../../../dir/layout.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
@@ -13,6 +14,7 @@ export interface DeploymentContext {
   readonly plan: Plan;
   /** The absolute path of DIR. */
   readonly dir: string;
+  readonly dirState: DirState;
   readonly layout: HostLayout;
 }
 

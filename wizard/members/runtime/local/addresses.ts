@@ -1,3 +1,4 @@
+import type { DirState } from '../../../dir/dir-state.ts';
 import { readMemberPid } from '../../../dir/pid-files.ts';
 import { isIpAddress, isLoopback, isUnspecified } from '../../../plan/address.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
@@ -15,16 +16,16 @@ import { hasLostAddress, hasLostPeers } from './lost-address.ts';
  * Stopped members start at the new one, unless the rest would then have no quorum. A member whose old address this
  * machine has lost always gets the new one.
  */
-export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise<Plan> {
+export async function planWithCurrentAddresses(plan: Plan, dirState: DirState): Promise<Plan> {
   const { members } = plan;
   const looked = members.map(async (member) => {
-    const known = await knownAddress(dir, member.name);
-    const before = (await movesFromLostAddress(plan, dir, member)) ? member : { ...member, ...known };
+    const known = await knownAddress(dirState, member.name);
+    const before = (await movesFromLostAddress(plan, dirState, member)) ? member : { ...member, ...known };
     return {
       member,
       before,
       isMoved: hasDifferentAddress(member, before),
-      runs: (await readMemberPid(dir, member.name)) !== undefined,
+      runs: (await readMemberPid(dirState.dir, member.name)) !== undefined,
     };
   });
   const found = await Promise.all(looked);
@@ -34,8 +35,8 @@ export async function planWithCurrentAddresses(plan: Plan, dir: string): Promise
 }
 
 /** Whether the member can simply start at the plan's address, because this machine no longer has its previous one. */
-export async function movesFromLostAddress(plan: Plan, dir: string, member: Member): Promise<boolean> {
-  const before = { ...member, ...(await knownAddress(dir, member.name)) };
+export async function movesFromLostAddress(plan: Plan, dirState: DirState, member: Member): Promise<boolean> {
+  const before = { ...member, ...(await knownAddress(dirState, member.name)) };
   return before.host !== member.host && !hasLostPeers(plan, before) && hasLostAddress(before);
 }
 

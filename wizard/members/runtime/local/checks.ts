@@ -19,7 +19,7 @@ import { dataFault, tooFewMembersError } from './member-faults.ts';
 import { readStoredVersion } from './stored-version.ts';
 import { findUnpreparedData } from './unprepared-data.ts';
 
-export interface UpOptions extends Pick<Session, 'dir' | 'signal' | 'report'> {
+export interface UpOptions extends Pick<Session, 'dir' | 'dirState' | 'signal' | 'report'> {
   readonly plan: Plan;
   /** A member that is not started because it is being removed. */
   readonly leaving?: string;
@@ -43,14 +43,14 @@ export const isSelected = ({ only }: Pick<UpOptions, 'only'>, { name }: Member):
  * @throws {@link WizardError} `member-failed` or `port-in-use` if the remaining members would have no quorum.
  */
 export async function findStartupFaults(options: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
-  const { plan, dir } = options;
+  const { plan, dir, dirState } = options;
   const { members } = plan;
   for (const warning of await ignoredSettingWarnings(plan, idle)) options.report.warnOnce(warning);
   const leaving = idle.find(({ name }) => name === options.leaving);
   const states = await Promise.all(members.map((member) => dataState(plan, dir, member)));
   const hasBegun = states.includes('there');
   if (options.newCluster === true) checkAllEmpty(options, states);
-  else if (!hasBegun) await refuseUnmovedData(plan, dir);
+  else if (!hasBegun) await refuseUnmovedData(plan, dirState);
   const known = options.newCluster === true ? [] : await findDataFaults(options, idle);
   const ofData = leaving === undefined ? known : withLeaving(known, leaving, members.length);
   if (ofData.length === members.length && states.every((state) => state === 'missing')) throw allDataLostError(options);
@@ -64,7 +64,10 @@ export async function findStartupFaults(options: UpOptions, idle: readonly Membe
   return [...excluded, ...ofPorts];
 }
 
-async function findDataFaults({ plan, dir }: UpOptions, idle: readonly Member[]): Promise<readonly MemberFault[]> {
+async function findDataFaults(
+  { plan, dir, dirState }: UpOptions,
+  idle: readonly Member[],
+): Promise<readonly MemberFault[]> {
   const isEtcd = plan.cluster.engine === 'etcd';
   const version = (isEtcd && idle.length > 0 && (await engineFor(plan).localVersion())) || '';
   const faultOf = async (member: Member): Promise<MemberFault | undefined> => {
@@ -72,7 +75,7 @@ async function findDataFaults({ plan, dir }: UpOptions, idle: readonly Member[])
       ...checkStoredData(await readStoredVersion(plan, dir, member), version),
       ...findRejectedSettings(effectiveSettings(plan, member), version),
     ];
-    if (obstacle === undefined) return dataFault(plan, dir, member);
+    if (obstacle === undefined) return dataFault(plan, dirState, member);
     return { name: member.name, why: obstacle.what, next: obstacle.hint ?? upCommandLine() };
   };
   return present(idle.map(faultOf));

@@ -58,7 +58,7 @@ export class LocalDriver implements LocalRollout {
   readonly #session: Session;
   readonly data: MemberDataAccess = {
     canForceNewCluster: true,
-    inspect: (name) => inspectLocalData(this.#plan, this.#dir, this.#member(name)),
+    inspect: (name) => inspectLocalData(this.#plan, this.#session.dirState, this.#member(name)),
     copy: (name, folder) => new DataFolder(this.#plan, this.#member(name), this.#dir).copyTo(folder),
   };
 
@@ -116,7 +116,7 @@ export class LocalDriver implements LocalRollout {
     const inspect = async (member: Member): Promise<MemberFacts> => {
       const { name } = member;
       const pid = pids.get(name);
-      const present = pid === undefined ? member : { ...member, ...(await knownAddress(dir, name)) };
+      const present = pid === undefined ? member : { ...member, ...(await knownAddress(this.#session.dirState, name)) };
       const pendingRestart: ChangeScope[] = name === interrupted ? ['certificates'] : [];
       pendingRestart.push(...(await this.#changesAtNextStart(member, pid)));
       if (await usesOldDirPath(dir, name)) pendingRestart.push('settings');
@@ -152,7 +152,9 @@ export class LocalDriver implements LocalRollout {
     for (const { member, present, host } of names.map((name) => this.#find(name))) {
       if (host?.isRunning === false) await checkPorts([member]);
       if (host?.isMoved === true) await checkNewPorts(member, present);
-      const fault = joining.includes(member.name) ? undefined : await dataFault(this.#plan, this.#dir, member);
+      const fault = joining.includes(member.name)
+        ? undefined
+        : await dataFault(this.#plan, this.#session.dirState, member);
       if (fault === undefined) continue;
       const hint = `if dataDir was changed: ${command('down')}, move the data there, then ${command('up')}`;
       throw new WizardError('member-failed', `${member.name} can't be restarted: ${fault.why}`, { hint });
@@ -200,7 +202,7 @@ export class LocalDriver implements LocalRollout {
         return folder.receiveRestored();
       case 'replace-data':
         await this.#archive(member, folder);
-        await rememberMembers(dir, [member]);
+        await rememberMembers(this.#session.dirState, [member]);
         return folder.useRestored();
       default:
         return assert.fail(`members on this machine need no ${step.kind}`);
@@ -217,12 +219,13 @@ export class LocalDriver implements LocalRollout {
     await stopMember(dir, name);
     // Record a replacement's address now, because the cluster already knows it. An address that was only changed in the
     // plan has to be accepted by the cluster first.
-    if (scope === 'membership' && (await knownAddress(dir, name)) !== undefined) await rememberMembers(dir, [member]);
+    if (scope === 'membership' && (await knownAddress(this.#session.dirState, name)) !== undefined)
+      await rememberMembers(this.#session.dirState, [member]);
     this.started.set(
       name,
       await startMember(dir, name, { ...launch, environment: { ...launch.environment, ...variables } }),
     );
-    if (kind === 'restart') await rememberMembers(dir, [member]);
+    if (kind === 'restart') await rememberMembers(this.#session.dirState, [member]);
     await forgetRestart(dir);
   }
 
@@ -247,7 +250,7 @@ export class LocalDriver implements LocalRollout {
   }
 
   async confirm(name: string): Promise<void> {
-    await rememberMembers(this.#dir, [this.#find(name).member]);
+    await rememberMembers(this.#session.dirState, [this.#find(name).member]);
     if (this.#fallbacks.delete(name)) await discardKeptProgram(this.#dir, name);
   }
 

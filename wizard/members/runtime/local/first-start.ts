@@ -29,7 +29,7 @@ async function isUnused(dir: string, folder: string): Promise<boolean> {
  * Writes the first data of all members, if none has data that etcd has used. A start that failed early, or was
  * interrupted, therefore begins again with the present plan. The caller has refused members that have lost their data.
  */
-export async function prepareFirstStart({ dir, now }: Session, plan: Plan): Promise<void> {
+export async function prepareFirstStart({ dir, dirState, now }: Session, plan: Plan): Promise<void> {
   if (!needsFirstData(plan)) return;
   const areNew = await mapConcurrent(
     plan.members,
@@ -47,7 +47,7 @@ export async function prepareFirstStart({ dir, now }: Session, plan: Plan): Prom
       return { name: member.name, folder, incoming: await folder.emptyIncoming() };
     },
   );
-  await writeFirstData({ plan, dir, now }, new Map(founders.map(({ name, incoming }) => [name, incoming])));
+  await writeFirstData({ plan, dir, dirState, now }, new Map(founders.map(({ name, incoming }) => [name, incoming])));
   for (const { incoming } of founders.slice(0, 1)) await copyFile(databaseIn(incoming), originalPath(dir));
   for (const { folder } of founders) {
     // What etcd leaves when it fails before it has a log is not data, but would be in the way.

@@ -1,5 +1,6 @@
 // Members at an address that this machine no longer has, as on a laptop that has joined another network.
 
+import type { DirState } from '../../../dir/dir-state.ts';
 import { readMemberPid } from '../../../dir/pid-files.ts';
 import { isUnspecified } from '../../../plan/address.ts';
 import { listenAddress, type Member, type Plan, peerHostOf } from '../../../plan/plan.ts';
@@ -40,11 +41,15 @@ export function borrowAddressSteps(member: Member, move: readonly string[]): rea
  * Returns a fault if this machine has lost the member's address. A member that listens on all addresses may be behind
  * NAT, so it is diagnosed only while it is running.
  */
-export async function lostAddressFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
+export async function lostAddressFault(
+  plan: Plan,
+  dirState: DirState,
+  member: Member,
+): Promise<MemberFault | undefined> {
   const { name, host } = member;
   const listen = listenAddress(member);
-  const isEvident = isForeignAddress(listen) || (await readMemberPid(dir, name)) !== undefined;
-  if (!isEvident || !(await hasLostAddress(member)) || !(await wasMember(dir, name))) return undefined;
+  const isEvident = isForeignAddress(listen) || (await readMemberPid(dirState.dir, name)) !== undefined;
+  if (!isEvident || !(await hasLostAddress(member)) || !(await wasMember(dirState, name))) return undefined;
   const own = detectHostAddress(host);
   const address = own !== undefined && isUnspecified(listen) ? listen : (own ?? '127.0.0.1');
   const command = ['apply', '--listen', address];

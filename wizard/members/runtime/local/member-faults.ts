@@ -1,4 +1,5 @@
 import { statfs } from 'node:fs/promises';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { readLogStartOffset, readMemberPid, uncleanExitReason } from '../../../dir/pid-files.ts';
 import { startTimeOf } from '../../../dir/process-identity.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
@@ -30,7 +31,8 @@ const lostDataCommand = ({ members }: Plan, name: string): string =>
  * Returns a fault if the member's data is missing or from the other engine. A former member must not start without its
  * data, because it could vote a second time.
  */
-export async function dataFault(plan: Plan, dir: string, member: Member): Promise<MemberFault | undefined> {
+export async function dataFault(plan: Plan, dirState: DirState, member: Member): Promise<MemberFault | undefined> {
+  const { dir } = dirState;
   const { name } = member;
   const state = await dataState(plan, dir, member);
   if (state === 'there') return undefined;
@@ -47,7 +49,7 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
     const { what, hint } = describeUnmountedDisk(mountPoint, upCommandLine());
     return { name, why: what, next: hint, hasLostData: true };
   }
-  if (!(await wasMember(dir, name))) return undefined;
+  if (!(await wasMember(dirState, name))) return undefined;
   return {
     name,
     why: 'its data is missing, although it was a member before',
@@ -59,9 +61,10 @@ export async function dataFault(plan: Plan, dir: string, member: Member): Promis
 /** Diagnoses unavailable members from their data and logs. */
 export async function diagnoseMembers(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   members: readonly Member[],
 ): Promise<readonly MemberFault[]> {
+  const { dir } = dirState;
   if (members.length === 0) return [];
   const clusters = new Map(
     await Promise.all(plan.members.map(async (each) => [each.name, await readClusterId(plan, dir, each)] as const)),
@@ -71,11 +74,11 @@ export async function diagnoseMembers(
     const { name } = member;
     const cluster = clusters.get(name);
     if (usual !== undefined && cluster !== undefined && cluster !== usual) return foreign(name, cluster, usual);
-    const ofAddress = await lostAddressFault(plan, dir, member);
+    const ofAddress = await lostAddressFault(plan, dirState, member);
     if (ofAddress !== undefined) return ofAddress;
     const pid = await readMemberPid(dir, name);
     if (pid !== undefined) return loggedFault(plan, dir, name);
-    return (await dataFault(plan, dir, member)) ?? (await errorFault(plan, dir, name));
+    return (await dataFault(plan, dirState, member)) ?? (await errorFault(plan, dir, name));
   });
   return (await Promise.all(found)).filter((fault) => fault !== undefined);
 }
@@ -136,13 +139,13 @@ async function hungFault(plan: Plan, dir: string, member: Member): Promise<Membe
  */
 export async function diagnoseUnresponsive(
   plan: Plan,
-  dir: string,
+  dirState: DirState,
   silent: readonly Member[],
 ): Promise<readonly MemberFault[]> {
-  const known = await diagnoseMembers(plan, dir, silent);
+  const known = await diagnoseMembers(plan, dirState, silent);
   if (plan.members.length - silent.length < quorumSize(plan.members.length)) return known;
   const rest = silent.filter(({ name }) => !known.some((fault) => fault.name === name));
-  const hung = await Promise.all(rest.map((member) => hungFault(plan, dir, member)));
+  const hung = await Promise.all(rest.map((member) => hungFault(plan, dirState.dir, member)));
   return [...known, ...hung.filter((fault) => fault !== undefined)];
 }
 
@@ -203,14 +206,15 @@ export async function describeStopReason(dir: string, name: string, reason: Stop
   return line === undefined ? stopReasonTexts[reason] : `${stopReasonTexts[reason]}; its log ends with: ${line}`;
 }
 
-export async function readStopReason(dir: string, name: string): Promise<StopReason> {
-  const end = await uncleanExitReason(dir, name);
+export async function readStopReason(dirState: DirState, name: string): Promise<StopReason> {
+  const end = await uncleanExitReason(dirState.dir, name);
   if (end !== undefined) return end;
-  return (await wasMember(dir, name)) ? 'stopped' : 'not-started';
+  return (await wasMember(dirState, name)) ? 'stopped' : 'not-started';
 }
 
-export async function inspectLocalData(plan: Plan, dir: string, member: Member): Promise<DataFacts> {
-  const [fault] = await diagnoseMembers(plan, dir, [member]);
+export async function inspectLocalData(plan: Plan, dirState: DirState, member: Member): Promise<DataFacts> {
+  const { dir } = dirState;
+  const [fault] = await diagnoseMembers(plan, dirState, [member]);
   const isLost = fault?.hasLostData === true;
   const state = await dataState(plan, dir, member);
   // Another engine's data counts as damaged, because this engine would start with an empty store beside it.
@@ -218,7 +222,7 @@ export async function inspectLocalData(plan: Plan, dir: string, member: Member):
   if ((await unmountedDiskOf(plan, dir, member)) !== undefined)
     return { state: 'lost', why: fault?.why, hint: fault?.next, isUnmounted: true };
   if (state === 'missing') {
-    const hadData = member.joins === true || (await wasMember(dir, member.name));
+    const hadData = member.joins === true || (await wasMember(dirState, member.name));
     return hadData
       ? { state: 'lost', why: 'its data is missing, although it was a member before' }
       : { state: 'never-started' };

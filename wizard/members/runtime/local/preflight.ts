@@ -28,7 +28,7 @@ export async function requireLocalStart(
   members: readonly Member[],
   { prepares = 'upgrades', joining = [] }: Partial<Pick<PreflightContext, 'prepares' | 'joining'>> = {},
 ): Promise<MinorChange | undefined> {
-  const { dir, report } = session;
+  const { dir, dirState, report } = session;
   const [first] = members;
   if (first === undefined) return undefined;
   const engine = engineFor(plan);
@@ -49,7 +49,7 @@ export async function requireLocalStart(
     unprepared: (await isUnprepared(member)) ? await findUnpreparedData(plan, dir, member, program.version) : undefined,
   }));
   const site = { ...session, plan };
-  const verdict = await checkStarts(site, starts, (await planWithCurrentAddresses(plan, dir)).members, prepares);
+  const verdict = await checkStarts(site, starts, (await planWithCurrentAddresses(plan, dirState)).members, prepares);
   requireStartable(site, verdict);
   for (const warning of await ignoredSettingWarnings(plan, members)) report.warnOnce(warning);
   return verdict.change;

@@ -27,11 +27,11 @@ export async function waitUntilReady(
   faults: readonly MemberFault[],
   applyAccess: (client: EtcdClient) => Promise<void>,
 ): Promise<readonly MemberFault[]> {
-  const { plan, dir, report } = options;
-  return withRootClient(plan, dir, async (client) => {
+  const { plan, dirState, report } = options;
+  return withRootClient(plan, dirState, async (client) => {
     report.progress('waiting for a leader');
     const waiter = new StartupWaiter(client, options, started, faults);
-    const found = await withAdvancingLog(plan, dir, () => waiter.done());
+    const found = await withAdvancingLog(plan, dirState, () => waiter.done());
     await applyAccess(client).catch(async (error: unknown) => {
       throw await explained(error, started, found);
     });
@@ -146,8 +146,8 @@ export class StartupWaiter {
 
   /** Stops waiting for members whose log or data tells why they are unavailable. */
   async #examine(): Promise<void> {
-    const { plan, dir, report } = this.#options;
-    for (const fault of await diagnoseMembers(plan, dir, this.#members())) {
+    const { plan, dirState, report } = this.#options;
+    for (const fault of await diagnoseMembers(plan, dirState, this.#members())) {
       this.#waiting.delete(fault.name);
       this.#faults.set(fault.name, fault);
     }

@@ -2,6 +2,7 @@ import { stat } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { listFolder } from '#pki';
 import { isAdopted } from '../../../dir/adoption.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { crlFileName, dataFolder, memberDataFolder, memberFolder } from '../../../dir/layout.ts';
 import { readMemberPid, requireLocalPid } from '../../../dir/pid-files.ts';
 import { moveToRetired } from '../../../dir/set-aside.ts';
@@ -65,17 +66,20 @@ function driverOf(plan: Plan): LocalMembers {
     return plan.members.filter((_, at) => pids[at] === undefined).map(({ name }) => name);
   }
 
-  async function startedMembers(dir: string): Promise<readonly string[]> {
-    const started = await mapConcurrent(plan.members, async ({ name }) => ((await wasMember(dir, name)) ? [name] : []));
+  async function startedMembers(dirState: DirState): Promise<readonly string[]> {
+    const started = await mapConcurrent(plan.members, async ({ name }) =>
+      (await wasMember(dirState, name)) ? [name] : [],
+    );
     return started.flat();
   }
 
   return {
     kind: 'local',
-    async manager(dir) {
+    async manager(dirState) {
       // Ignore a damaged state.json here, because logs and restores have to work without it.
-      if (!(await isAdopted(dir).catch(() => false))) return 'local';
-      const isUntouched = (await stoppedMembers(dir)).length > 0 && (await startedMembers(dir)).length === 0;
+      if (!(await isAdopted(dirState).catch(() => false))) return 'local';
+      const isUntouched =
+        (await stoppedMembers(dirState.dir)).length > 0 && (await startedMembers(dirState)).length === 0;
       return isUntouched ? 'adopted-local' : 'local';
     },
     async runsOtherSettings(dir) {
@@ -85,36 +89,38 @@ function driverOf(plan: Plan): LocalMembers {
       });
       return scopes.flat().includes('settings');
     },
-    async startEndDateProcess(dir) {
-      if (!(await isAdopted(dir)) || (await startedMembers(dir)).length > 0) await startEndDateProcess(dir);
+    async startEndDateProcess(dirState) {
+      if (!(await isAdopted(dirState)) || (await startedMembers(dirState)).length > 0)
+        await startEndDateProcess(dirState.dir);
     },
     checkSettings: (dir) => refuseIgnoredSettings(plan, dir),
     readLog: ({ dir }, { name }, lines) => readLogTail(dir, name, lines),
     readInstalledVersions: async ({ dir }) => (await import('./stored-version.ts')).readLocalVersions(plan, dir),
     stoppedMembers,
     startedMembers,
-    async forgetMembers(dir, names) {
+    async forgetMembers(dirState, names) {
+      const { dir } = dirState;
       for (const name of names) {
-        await forgetMember(dir, name);
+        await forgetMember(dirState, name);
         // Retire the log as well, because `wasMember` also searches it.
         await moveToRetired(dir, relative(dir, logPath(dir, name)), new Date());
       }
     },
-    foreignMembers: async (dir) => ((await isAdopted(dir)) ? stoppedMembers(dir) : []),
-    diagnose: (dir, silent) => diagnoseUnresponsive(plan, dir, silent),
+    foreignMembers: async (dirState) => ((await isAdopted(dirState)) ? stoppedMembers(dirState.dir) : []),
+    diagnose: (dirState, silent) => diagnoseUnresponsive(plan, dirState, silent),
     async prepareMember(session, member) {
       await (await import('./preflight.ts')).requireLocalStart(session, plan, [member], { joining: [member.name] });
       // Skip the check if a member with that name is running, because it may be using the ports itself.
       if ((await requireLocalPid(session.dir, member.name)) === undefined) await checkPorts([member]);
     },
-    async stopRemoved({ dir, now }, name) {
+    async stopRemoved({ dir, dirState, now }, name) {
       await stopMember(dir, name);
       const moved = await new DataFolder(
         plan,
         plan.members.find((member) => member.name === name) ?? { name },
         dir,
       ).archive(now());
-      await forgetMember(dir, name);
+      await forgetMember(dirState, name);
       return moved;
     },
     data: {
@@ -129,14 +135,14 @@ function driverOf(plan: Plan): LocalMembers {
       async requireEmpty(dir) {
         for (const member of plan.members) await refuseData(localDataFolder(plan, member, dir));
       },
-      async recordAddresses(dir) {
+      async recordAddresses(dirState) {
         for (const member of plan.members)
-          if (await knownAddress(dir, member.name)) await rememberMembers(dir, [member]);
+          if (await knownAddress(dirState, member.name)) await rememberMembers(dirState, [member]);
       },
     },
-    async stopReason(dir, name) {
-      const ended = await readStopReason(dir, name);
-      return { ended, reason: await describeStopReason(dir, name, ended) };
+    async stopReason(dirState, name) {
+      const ended = await readStopReason(dirState, name);
+      return { ended, reason: await describeStopReason(dirState.dir, name, ended) };
     },
   };
 }

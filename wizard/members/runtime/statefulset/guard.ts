@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
 import { pathExists } from '#pki';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { crlFileName, memberFiles, pkiFolder } from '../../../dir/layout.ts';
 import { ownCasIn } from '../../../dir/trusted-cas.ts';
 import { namespaceOf } from '../../../plan/namespace.ts';
@@ -19,7 +20,12 @@ import { volumeWarnings } from './findings.ts';
  * @returns The reason if the Secret could not be read.
  * @throws {@link WizardError} `authority-differs` if the Secret has another CA, or `stale-dir` if DIR is older.
  */
-export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSignal): Promise<string | undefined> {
+export async function requireOwnSecret(
+  plan: Plan,
+  dirState: DirState,
+  signal?: AbortSignal,
+): Promise<string | undefined> {
+  const { dir } = dirState;
   const { name, engine, run } = plan.cluster;
   const { objects, failure } = await getObjects(plan, [`secret/${name}`], signal);
   const [ca, crl] = [memberFiles.ca, crlFileName].map((key) => {
@@ -40,7 +46,7 @@ export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSi
     crl,
     record: undefined,
   };
-  const conflict = (await detectConflicts([{ member, installation }], { plan, dir }))[0]?.conflict;
+  const conflict = (await detectConflicts([{ member, installation }], { plan, dir, dirState }))[0]?.conflict;
   if (conflict === undefined) return undefined;
   const hint = `use the folder that created it. If that is lost: ${kubectlCommand(plan)} delete secret/${name}, and repeat this command`;
   if (conflict.kind === 'stale')
@@ -56,10 +62,10 @@ export async function requireOwnSecret(plan: Plan, dir: string, signal?: AbortSi
  * Checks the Secret with {@link requireOwnSecret}, and warns of volume problems. It does not fail if Kubernetes is
  * unreachable, so that manifests can still be rendered.
  */
-export async function checkInstallation(plan: Plan, { dir, signal, warn }: GuardOptions): Promise<void> {
+export async function checkInstallation(plan: Plan, { dir, dirState, signal, warn }: GuardOptions): Promise<void> {
   const { cluster, members } = plan;
   const [failure, { objects }] = await Promise.all([
-    requireOwnSecret(plan, dir, signal),
+    requireOwnSecret(plan, dirState, signal),
     getObjects(plan, [`statefulset/${cluster.name}`, ...members.map(({ name }) => `pvc/data-${name}`)], signal),
   ]);
   if (failure !== undefined && !(await pathExists(join(dir, pkiFolder))))

@@ -4,6 +4,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';
 import { podNameMarker, quoteShellIfNeeded, statefulSetManifests, statefulSetSecret, type Variables } from '#templates';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { crlFileName, manifestFolder, memberFiles, memberFolder } from '../../../dir/layout.ts';
 import { defaultKubernetes } from '../../../plan/kubernetes-schema.ts';
 import { namespaceOf } from '../../../plan/namespace.ts';
@@ -76,7 +77,8 @@ function manifestsOf(plan: Plan): string {
 }
 
 /** Writes secret.yaml from the members' files. Leaves it unchanged while any of those files is missing. */
-async function updateSecret(plan: Plan, dir: string): Promise<void> {
+async function updateSecret(plan: Plan, dirState: DirState): Promise<void> {
+  const { dir } = dirState;
   const shared = [memberFiles.ca, crlFileName, ...(engineFor(plan).readsInitialAccess ? [memberFiles.access] : [])];
   const sources = plan.members.flatMap(({ name }, at) => [
     ...(at === 0 ? shared : []).map((file) => [file, join(memberFolder(name), file)] as const),
@@ -90,7 +92,7 @@ async function updateSecret(plan: Plan, dir: string): Promise<void> {
   const content = statefulSetSecret({ name: plan.cluster.name, namespace: namespaceOf(plan) }, new Map(files));
   const before = await readTextIfPresent(path);
   // Check before writing the first Secret, because `init` has no plan yet when the command's guard runs.
-  if (before === undefined) await (await import('./guard.ts')).requireOwnSecret(plan, dir);
+  if (before === undefined) await (await import('./guard.ts')).requireOwnSecret(plan, dirState);
   if (content !== before) await replaceFile(path, content, privateMode);
 }
 
@@ -155,8 +157,8 @@ export function statefulSetRuntime(plan: Plan): Runtime<StatefulSetMembers> {
       manager: async () => 'user',
       startedMembers: async () => [],
       foreignMembers: async () => [],
-      requireOwnSecret: async (dir) => (await import('./guard.ts')).requireOwnSecret(plan, dir),
-      updateSecret: (dir) => updateSecret(plan, dir),
+      requireOwnSecret: async (dirState) => (await import('./guard.ts')).requireOwnSecret(plan, dirState),
+      updateSecret: (dirState) => updateSecret(plan, dirState),
       async findPodFaults(silent) {
         if (silent.length === 0) return [];
         const { objects = [] } = await getObjects(

@@ -52,8 +52,8 @@ export async function checkHostsFirst(
   { checkPreview, confirmPreview, ...options }: CheckOptions,
   revoke: readonly string[] = [],
 ): Promise<RolloutPreview | undefined> {
-  const { plan, dir, now, runtime } = workspace;
-  const steps = await computePendingSteps(plan, dir, now(), warnsOfDamagedKits(workspace));
+  const { plan, dirState, now, runtime } = workspace;
+  const steps = await computePendingSteps(plan, dirState, now(), warnsOfDamagedKits(workspace));
   if (steps.length + revoke.length === 0 && options.replaceCa !== true && confirmPreview === undefined)
     return undefined;
   let preview: RolloutPreview | undefined;
@@ -70,7 +70,7 @@ export async function checkHostsFirst(
   } catch (error) {
     // Removed users have to be revoked even while SSH fails.
     const isUnreachable = error instanceof WizardError && error.code === 'host-failed';
-    if (!isUnreachable || (await runtime.driver.manager(dir)) !== 'ssh') throw error;
+    if (!isUnreachable || (await runtime.driver.manager(dirState)) !== 'ssh') throw error;
   }
   return preview;
 }

@@ -51,7 +51,7 @@ function listPackages(steps: readonly RolloutStep[]): Change[] {
 }
 
 /** How DIR differs from the plan, and from its record of the hosts. */
-interface DirState {
+interface HostChanges {
   readonly steps: readonly ApplyStep[];
   /** The members whose hosts have outdated files, judging from DIR alone. */
   readonly outdated: readonly string[];
@@ -59,11 +59,11 @@ interface DirState {
   readonly fetching: readonly string[];
 }
 
-async function readDirState(
+async function readHostChanges(
   workspace: Workspace,
   steps: readonly ApplyStep[],
   added: readonly Member[],
-): Promise<DirState> {
+): Promise<HostChanges> {
   const { plan } = workspace;
   const pending = await pendingUploads(workspace);
   const names = plan.members.map(({ name }) => name).filter((name) => !added.some((member) => member.name === name));
@@ -74,14 +74,14 @@ async function readDirState(
   return { steps, outdated, fetching: outdated.filter((name) => !among(certain, name)) };
 }
 
-const surelyOutdated = ({ outdated, fetching }: DirState): string[] =>
+const surelyOutdated = ({ outdated, fetching }: HostChanges): string[] =>
   outdated.filter((name) => !fetching.includes(name));
 
 /** Returns the files that a host gets. DIR's record counts only for a host that can't be inspected. */
 function uploadsTo(
   workspace: Workspace,
   { member, host }: MemberFacts,
-  { steps, outdated }: DirState,
+  { steps, outdated }: HostChanges,
   { otherFiles }: WorkByHand,
 ): Upload[] {
   const unnamed = [{ member: member.name, files: [] }];
@@ -97,7 +97,7 @@ function uploadsTo(
 }
 
 /** Lists a record in DIR that the hosts contradict, as after an edit was undone. `status` relies on that record. */
-function outdatedRecord({ dir }: Workspace, state: DirState): Change[] {
+function outdatedRecord({ dir }: Workspace, state: HostChanges): Change[] {
   const outdated = surelyOutdated(state);
   if (state.steps.length > 0 || outdated.length === 0) return [];
   const effect = `records that the files of ${outdated.join(', ')} are up to date`;
@@ -119,7 +119,7 @@ const staleProcesses = ({ plan }: Workspace, { serving }: LiveMembers, restarted
 async function previewRollout(
   workspace: Workspace,
   live: LiveMembers,
-  ofDir: DirState,
+  ofDir: HostChanges,
   { release = {}, allowsDowngrade }: ListOptions,
 ): Promise<ChangeList> {
   const rollout = await deploy(workspace, {
@@ -164,15 +164,15 @@ async function previewRollout(
 export const hostMembers: MemberPhase = {
   async list(workspace, observed) {
     const { live, added, steps, depth } = observed;
-    const { plan, dir, runtime } = workspace;
-    if ((await runtime.driver.manager(dir)) !== 'ssh') {
+    const { plan, dirState, runtime } = workspace;
+    if ((await runtime.driver.manager(dirState)) !== 'ssh') {
       const install = (member: Member): Change => ({
         ...joinChange(member),
         effect: 'is installed there as root, and started',
       });
       return { changes: plan.members.map(install), unknown: [] };
     }
-    const state = await readDirState(workspace, steps, added);
+    const state = await readHostChanges(workspace, steps, added);
     const ofDir = { changes: listUploads(surelyOutdated(state).map((member) => ({ member, files: [] }))), unknown: [] };
     const { changes, unknown } =
       depth === 'quick'
@@ -187,8 +187,8 @@ export const hostMembers: MemberPhase = {
   },
 
   async check(workspace, release) {
-    const { plan, dir, runtime } = workspace;
-    if ((await runtime.driver.manager(dir)) !== 'ssh')
+    const { plan, dirState, runtime } = workspace;
+    if ((await runtime.driver.manager(dirState)) !== 'ssh')
       await checkHostsFirst(workspace, { members: plan.members, release });
   },
 

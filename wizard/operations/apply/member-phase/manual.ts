@@ -31,8 +31,8 @@ import { stepsOfMember } from './phase.ts';
 import { compareRunningSettings, type RunningSettings } from './running-settings.ts';
 import { compareRunningVersion, listManualPreparations } from './running-version.ts';
 
-const isForeign = async ({ dir, runtime }: Workspace, { name }: Member): Promise<boolean> =>
-  (await runtime.driver.foreignMembers(dir)).includes(name);
+const isForeign = async ({ dirState, runtime }: Workspace, { name }: Member): Promise<boolean> =>
+  (await runtime.driver.foreignMembers(dirState)).includes(name);
 
 async function readServedCertificate({ signal }: Workspace, { host, clientPort }: Member) {
   return (await tlsHandshake({ endpoint: { host, port: clientPort }, signal })).chain[0];
@@ -140,7 +140,7 @@ async function tasksOfServingMember(
   const settings = [...running.differences, ...(await describeChangedSettings(workspace, member))];
   const mayHaveOldSettings =
     (await changesSettings(workspace, member, steps)) ||
-    (!running.isComplete && (await hasStartedBeforeChange(workspace.dir, member.name, running.startedAt)));
+    (!running.isComplete && (await hasStartedBeforeChange(workspace.dirState, member.name, running.startedAt)));
   if (move !== '' || running.differences.length > 0 || mayHaveOldSettings) return needs(needsRestart(settings), move);
   if (isAdopted) {
     const lacking = await findUncertifiedAddresses(workspace, member, present);

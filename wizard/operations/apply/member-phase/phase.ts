@@ -3,6 +3,7 @@
 import type { LiveAccess } from '../../../access/drift.ts';
 import type { Verification } from '../../../access/probes/verification.ts';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { memberTree } from '../../../dir/layout.ts';
 import type { VersionComparison } from '../../../members/engine/version-comparison.ts';
 import type { ReleaseOptions } from '../../../members/packaging/release.ts';
@@ -58,7 +59,7 @@ export interface MemberPhase {
   /** Runs the checks that `list` has left out, before any file is written. */
   check?(workspace: Workspace, release: ReleaseOptions, allowsDowngrade: boolean): Promise<void>;
   /** Returns the plan from which to write the files until the members have moved to their planned addresses. */
-  readonly beforeMoves?: (plan: Plan, dir: string) => Promise<Plan>;
+  readonly beforeMoves?: (plan: Plan, dirState: DirState) => Promise<Plan>;
   /**
    * Updates the members. It runs once DIR matches the plan.
    * @returns An error if some members could not be updated. The caller reports it after the other phases.

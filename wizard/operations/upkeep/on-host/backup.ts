@@ -59,13 +59,13 @@ async function ownBackups(site: HostBackupContext): ReturnType<typeof usableBack
 
 /** Returns the time of this host's newest backup, ignoring the last backup that was saved without a leader. */
 export async function newestBackupTime(site: HostBackupContext): Promise<number | undefined> {
-  const leaderless = await leaderlessBackup.read(site.dir);
+  const leaderless = await leaderlessBackup.read(site.dirState);
   return (await ownBackups(site)).find(({ savedAt }) => savedAt !== leaderless?.savedAt)?.savedAt;
 }
 
 /** Saves a backup, and records its revision and CA, so that listing the backups does not have to read them. */
 async function saveAndRecord(site: HostBackupContext, client: EtcdClient): Promise<void> {
-  const { dir, backups, cluster, authority } = site;
+  const { dirState, backups, cluster, authority } = site;
   const { path, revision } = await saveAndPruneBackups(site, client);
   const names = await listFolder(backups.folder);
   const withEntry = <Value>(before: Readonly<Record<string, Value>>, value: Value): Record<string, Value> => ({
@@ -74,7 +74,7 @@ async function saveAndRecord(site: HostBackupContext, client: EtcdClient): Promi
   });
   const index = withEntry(await readIndex(site), authority);
   await replaceFile(backupIndexPath(backups.folder, cluster), `${JSON.stringify(index)}\n`, privateMode);
-  await backupRevisions.update(dir, (before = {}) => withEntry(before, revision));
+  await backupRevisions.update(dirState, (before = {}) => withEntry(before, revision));
 }
 
 function roleOf(status: MemberStatus): BackupState['role'] {
@@ -92,7 +92,7 @@ export async function backUpOnHost(
   status: MemberStatus,
   elsewhere: number,
 ): Promise<void> {
-  const { dir, cluster, backups, authority, signal, now, did } = site;
+  const { dirState, cluster, backups, authority, signal, now, did } = site;
   const { revision, clusterId } = status.header;
   const role = roleOf(status);
   // A store with an alarm rejects writes, but still needs backups.
@@ -105,10 +105,10 @@ export async function backUpOnHost(
     role,
     revision,
     clusterSince: stamp?.since ?? 0,
-    goodTimes: [elsewhere, (await goodBackup.read(dir)) ?? 0],
+    goodTimes: [elsewhere, (await goodBackup.read(dirState)) ?? 0],
     ownTimes: (await ownBackups(site)).map(({ savedAt }) => savedAt),
-    forUpload: await backupForUpload.read(dir),
-    leaderless: await leaderlessBackup.read(dir),
+    forUpload: await backupForUpload.read(dirState),
+    leaderless: await leaderlessBackup.read(dirState),
   };
   const step = nextBackupStep(state, now());
   if (step === 'none') return;
@@ -126,10 +126,10 @@ export async function backUpOnHost(
   assert(latest, 'a backup was saved');
   const { path, savedAt } = latest;
   if (step !== 'upload' && role === 'leaderless')
-    await leaderlessBackup.write(dir, { savedAt, revision, isUploaded: false });
-  await backupForUpload.write(dir, savedAt);
+    await leaderlessBackup.write(dirState, { savedAt, revision, isUploaded: false });
+  await backupForUpload.write(dirState, savedAt);
   await uploadBackup(site, path);
-  const leaderless = await leaderlessBackup.read(dir);
-  if (leaderless?.savedAt === savedAt) await leaderlessBackup.write(dir, { ...leaderless, isUploaded: true });
-  else await goodBackup.write(dir, savedAt);
+  const leaderless = await leaderlessBackup.read(dirState);
+  if (leaderless?.savedAt === savedAt) await leaderlessBackup.write(dirState, { ...leaderless, isUploaded: true });
+  else await goodBackup.write(dirState, savedAt);
 }

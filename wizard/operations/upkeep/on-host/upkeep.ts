@@ -15,6 +15,7 @@ import {
   readClientFiles,
   replaceFile,
 } from '#pki';
+import { onDisk } from '../../../dir/dir-state.ts';
 import type { Session } from '../../../dir/session.ts';
 import { otherEndpoints } from '../../../doctor/members.ts';
 import { isFragmented } from '../../../doctor/metrics.ts';
@@ -134,7 +135,16 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   const { installation, settings, signal, now, did, errors, attempt } = run;
   const { cluster, endpoint } = installation;
   const authority = (await attempt(readHostAuthority(installation))) ?? '';
-  const site = { dir: settings.stateFolder, signal, now, did, cluster, authority, backups: settings.backups };
+  const site = {
+    dir: settings.stateFolder,
+    dirState: onDisk(settings.stateFolder),
+    signal,
+    now,
+    did,
+    cluster,
+    authority,
+    backups: settings.backups,
+  };
   await ensureFolder(site.dir);
   const certificates = await checkCertificates(run);
   await attempt(checkFreeSpace(installation.dataFolder));
@@ -144,7 +154,7 @@ export async function runHostUpkeep(job: HostUpkeepJob): Promise<boolean> {
   await using client = connect([endpoint]);
   const voter = await observeVoter(run, client);
   if (voter !== undefined) await runStoreTasks(run, site, voter, connect);
-  const backupAt = Math.max(lastBackupTime(voter?.reports ?? []) ?? 0, (await goodBackup.read(site.dir)) ?? 0);
+  const backupAt = Math.max(lastBackupTime(voter?.reports ?? []) ?? 0, (await goodBackup.read(site.dirState)) ?? 0);
   await attempt(writeMetrics(job, certificates, backupAt, errors.length));
   return errors.length === 0;
 }
@@ -184,7 +194,7 @@ async function publishReport(
 ): Promise<void> {
   // A new host inherits the backup time of the host that it replaced, because that host's off-site backups still exist.
   const inherited = reports.filter((each) => each.member === member && settings.backups.command !== undefined);
-  const time = (await goodBackup.read(site.dir)) ?? lastBackupTime(inherited);
+  const time = (await goodBackup.read(site.dirState)) ?? lastBackupTime(inherited);
   const newest = await newestBackupTime(site);
   const next: UpkeepReport = {
     member,

@@ -107,10 +107,13 @@ export async function keepCredentials(
   await write(files.certificate, cert, publicMode);
 }
 
-export async function keepLogin({ dir, environment, terminal }: Context, { user }: Options<'adopt'>): Promise<void> {
+export async function keepLogin(
+  { dir, dirState, environment, terminal }: Context,
+  { user }: Options<'adopt'>,
+): Promise<void> {
   const password = readSecretFromEnv(environment, passwordVariable);
   if (user === undefined || password === undefined) return;
-  await adoptedLogin.write(dir, { user, password });
+  await adoptedLogin.write(dirState, { user, password });
   terminal.say(
     `later commands sign in as ${user}, with the password that is now in ${terminal.path(join(dir, stateFile))}`,
   );
@@ -121,8 +124,8 @@ export async function keepLogin({ dir, environment, terminal }: Context, { user 
  * authenticate users by certificate.
  */
 export async function updateAdminKit(context: Context): Promise<void> {
-  const { dir, signal, terminal } = context;
-  const login = await adoptedLogin.read(dir);
+  const { dir, dirState, signal, terminal } = context;
+  const login = await adoptedLogin.read(dirState);
   if (login === undefined) return;
   const workspace = await reopenWorkspace(context);
   await withLock(dir, { signal }, () => keepPasswordInKit(workspace, login.user, login.password));

@@ -8,6 +8,7 @@ import { importCaHistory } from '../../../certificates/ca-history.ts';
 import { requireSameCa } from '../../../dir/adopted-ca.ts';
 import { adoptedHeader, type KnownClient, recordAdoptedMembers, recordAdoptedUsers } from '../../../dir/adoption.ts';
 import { recordAuth } from '../../../dir/auth-state.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { protectFromGit } from '../../../dir/gitignore.ts';
 import { kitFiles, kitsFolder, planFile, runFolder } from '../../../dir/layout.ts';
 import { replaceRecord } from '../../../dir/record-write.ts';
@@ -128,21 +129,21 @@ async function writeAdoption(
   adoption: Adoption,
   setJson: SetJson,
 ): Promise<CommandResult> {
-  const { dir, terminal, signal } = context;
+  const { dir, dirState, terminal, signal } = context;
   const { plan, leftOut, lostNames, store, ca, running, login } = adoption;
   const path = await writePlan(context, plan, store);
-  await recordCluster(dir, plan);
+  await recordCluster(dirState, plan);
   const files = [given.cert, given.cacert].filter((file) => typeof file === 'string');
-  if (given.cert !== undefined && given.key !== undefined) await recordAdoptionClient(dir, given.cert, given.key);
-  const clients = await recordClientsNear(dir, files, store.tls);
-  await recordAdoptedUsers(dir, [...running.access.users.keys()]);
+  if (given.cert !== undefined && given.key !== undefined) await recordAdoptionClient(dirState, given.cert, given.key);
+  const clients = await recordClientsNear(dirState, files, store.tls);
+  await recordAdoptedUsers(dirState, [...running.access.users.keys()]);
   await keepSignIn(context, given, store, { login, hasCaKey: ca !== undefined });
 
   const findings = dedupeAndSortFindings([
     ...(await examineUnmanagedCluster(store, context)),
     ...(await openPeerPortFindings(running.members, signal)),
   ]);
-  if (login !== 'auth-off') await recordAuth(plan, dir, true);
+  if (login !== 'auth-off') await recordAuth(plan, dirState, true);
   const unsafe = withAuthHint(findings, plan, clients);
   const { found, skipped } = toDoctorReport(unsafe);
   setJson({ plan: path, leftOut, found: found.map(findingJson), skipped });
@@ -157,18 +158,19 @@ async function writeAdoption(
   await updateAdminKit(context);
   sayLostNames(context, lostNames);
   for (const limit of await describeLimits(openWorkspace(context, plan), login)) terminal.say(`note: ${limit}`);
-  if (await needsCaImport(plan, dir)) sayNext(context, given, store);
+  if (await needsCaImport(plan, dirState)) sayNext(context, given, store);
   else terminal.say(`next: ${command(ca === undefined ? 'apply' : 'user add NAME --role ROLE')}`);
   for (const line of runtimeFor(plan).texts.adoption(dir)) terminal.say(line);
   return { exitCode: unsafe.some(({ severity }) => severity !== 'info') ? exitCodes.pending : exitCodes.done };
 }
 
 /** Records which members, users and roles existed before Quorate. */
-async function recordCluster(dir: string, plan: Plan): Promise<void> {
+async function recordCluster(dirState: DirState, plan: Plan): Promise<void> {
+  const { dir } = dirState;
   await ensureFolder(join(dir, runFolder));
   const names = plan.members.map(({ name }) => name);
-  if ((await runtimeFor(plan).driver.manager(dir)) === 'user') await recordAdoptedMembers(dir, names);
-  await recordDeclaredAccess(dir, plan.access);
+  if ((await runtimeFor(plan).driver.manager(dirState)) === 'user') await recordAdoptedMembers(dirState, names);
+  await recordDeclaredAccess(dirState, plan.access);
   await protectFromGit(dir, plan);
 }
 
@@ -209,8 +211,8 @@ async function importAndApply(
   plan: Plan,
   ca: OpenedCa | undefined,
 ): Promise<void> {
-  const { dir, terminal } = context;
-  if (ca !== undefined && (await needsCaImport(plan, dir))) {
+  const { dir, dirState, terminal } = context;
+  if (ca !== undefined && (await needsCaImport(plan, dirState))) {
     const notes = await importCa(context, ca, { plan, confirmWarnings: confirmWarnings(context, given) });
     terminal.done(`imported the CA ${ca.certificates[0].commonName}`);
     for (const note of notes) if (note !== emptyCrlNote) terminal.say(`note: ${note}`);
@@ -232,13 +234,13 @@ async function importAndApply(
 
 /** Updates the plan with the membership changes that another tool, such as kubeadm, has made. */
 async function refresh(context: Context, given: Options<'adopt'>, plan: Plan): Promise<CommandResult> {
-  const { dir, terminal, signal } = context;
+  const { dir, dirState, terminal, signal } = context;
   const members = await withClient(context, given, async (client) => {
     await requireOneCluster(client, signal);
     return toPlanMembers(await inspectRunningMembers(client, signal));
   });
   const { ca } = await readClientFiles({ ca: resolveOptionalPath(given.cacert) });
-  const { added, removed } = await refreshAdoptedMembers(plan, dir, members, ca);
+  const { added, removed } = await refreshAdoptedMembers(plan, dirState, members, ca);
   const path = join(dir, planFile);
   return {
     json: () => ({ plan: path, added, removed }),

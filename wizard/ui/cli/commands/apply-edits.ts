@@ -72,18 +72,18 @@ async function readEdits({ report }: Context, given: Options<'apply'>, plan: Pla
 /** Reads the plan and applies the options' edits in memory. Writes nothing. */
 export async function readApplyTarget(session: Context, given: Options<'apply'>): Promise<ApplyTarget> {
   const context = await withEditedPlan(session);
-  const { dir, edited } = context;
+  const { dir, dirState, edited } = context;
   const unedited = async (): Promise<ApplyTarget> => ({
     workspace: await readWorkspace(context, { allWarnings: true }),
   });
   if (editWords(given).length === 0 || edited === undefined) return unedited();
   const savedText = edited.text;
-  const { plan: before } = await parseDirPlan(dir, savedText);
+  const { plan: before } = await parseDirPlan(dirState, savedText);
   const edits = await readEdits(context, given, before);
   const changed = withValue(savedText, applyTypedEdits(readYamlValue(savedText), edits));
   if (changed === savedText) return unedited();
   const text = withRevision(changed, Math.max(revisionOf(savedText) + 1, revisionOf(changed)));
-  const { plan } = await parseDirPlan(dir, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
+  const { plan } = await parseDirPlan(dirState, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
   refuseReplacedUsers(before, plan, edits);
   await requireIssuable(dir, before, plan, context.now());
   return {

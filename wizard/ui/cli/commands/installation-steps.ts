@@ -1,6 +1,7 @@
 // Tells the user how to install the files of members that Quorate does not log in to.
 
 import { join } from 'node:path';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { membersFolder } from '../../../dir/layout.ts';
 import { installerHint, writeInstallersWords } from '../../../members/runtime/installer-hints.ts';
 import { canStartMembers } from '../../../members/runtime/runtime.ts';
@@ -25,8 +26,8 @@ export function suggestRunningInstallers(terminal: Terminal, members: readonly M
 }
 
 /** Returns the command that writes all installers, with the release of those in DIR if it has any. */
-async function writeCommand(terminal: Terminal, { plan, dir }: Workspace, isFirst: boolean): Promise<string> {
-  const installers = await findWrittenInstallers(dir);
+async function writeCommand(terminal: Terminal, { plan, dir, dirState }: Workspace, isFirst: boolean): Promise<string> {
+  const installers = await findWrittenInstallers(dirState);
   const earlier = installers.find(({ isOutdated }) => isOutdated) ?? installers[0];
   if (earlier !== undefined) return renderCommand(writeInstallersWords(terminal.path(earlier.folder), earlier.release));
   const options = isFirst ? hostLayoutFor(plan).installSteps().firstOptions : [];
@@ -38,8 +39,8 @@ async function writeCommand(terminal: Terminal, { plan, dir }: Workspace, isFirs
  * unless every member has a current one.
  */
 export async function suggestInstallation(terminal: Terminal, workspace: Workspace): Promise<void> {
-  const { plan, dir } = workspace;
-  const installers = await findWrittenInstallers(dir);
+  const { plan, dirState } = workspace;
+  const installers = await findWrittenInstallers(dirState);
   const isCurrent = ({ name }: Member): boolean =>
     installers.some(({ member, isOutdated }) => member === name && !isOutdated);
   if (!plan.members.every(isCurrent))
@@ -53,20 +54,20 @@ async function suggestUpdate(terminal: Terminal, workspace: Workspace): Promise<
   terminal.next('run each installer as root on its host, one host at a time');
 }
 
-export async function warnOfOutdatedInstallers(terminal: Terminal, dir: string): Promise<void> {
-  const outdated = await findOutdatedInstallers(dir);
+export async function warnOfOutdatedInstallers(terminal: Terminal, dirState: DirState): Promise<void> {
+  const outdated = await findOutdatedInstallers(dirState);
   if (outdated !== undefined) terminal.warn(outdated.what);
 }
 
 /** Suggests how a cluster that is new or stopped gets the files that an apply has written. */
 export async function suggestStart(terminal: Terminal, workspace: Workspace): Promise<void> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   if (!isFilesOnly(plan)) {
     const isOwn = canStartMembers(runtime.driver);
     const line = isOwn ? command('apply --live') : runtime.texts.deliver(dir);
     return line === undefined ? undefined : terminal.next(isOwn ? 'to start it' : 'to install the files', line);
   }
-  await warnOfOutdatedInstallers(terminal, dir);
+  await warnOfOutdatedInstallers(terminal, dirState);
   terminal.say(`${plan.cluster.name} is not installed yet, or this machine can't reach it`);
   await suggestInstallation(terminal, workspace);
 }
@@ -91,9 +92,9 @@ export async function describeLeftChanges(
   workspace: Workspace,
   { changes, live }: PendingChanges,
 ): Promise<readonly string[]> {
-  const { plan, dir, runtime } = workspace;
+  const { plan, dir, dirState, runtime } = workspace;
   if (!isFilesOnly(plan)) return describeWithHints(terminal, changes);
-  await warnOfOutdatedInstallers(terminal, dir);
+  await warnOfOutdatedInstallers(terminal, dirState);
   const deliveries = changes.filter(({ hint }) => hint === installerHint(dir));
   const others = changes.filter((change) => !deliveries.includes(change));
   if (!isEarly(await observeStage(workspace, { live }))) {

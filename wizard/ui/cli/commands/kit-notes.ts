@@ -1,5 +1,6 @@
 import { approvedUsers } from '../../../access/history/log.ts';
 import { readPortalUsers } from '../../../access/records/synchronize.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { invitedUsersOf, type Plan } from '../../../plan/plan.ts';
 import { formatNames } from '../../../util/format.ts';
 
@@ -18,10 +19,10 @@ export const sendKitsHint = (users: readonly { readonly name: string }[]): strin
  * Lists the portal users who have to renew their kits.
  * @param change - What the renewal fetches, as the message names it, such as "the new CA".
  */
-export async function kitRenewalHints(plan: Plan, dir: string, change: string): Promise<string[]> {
+export async function kitRenewalHints(plan: Plan, dirState: DirState, change: string): Promise<string[]> {
   if (plan.portal === undefined) return [];
   const renew = `renew their kits, which fetches ${change} (quorate user renew . in the folder of the kit)`;
-  const { history, invitations, latest } = await readPortalUsers(plan, dir);
+  const { history, invitations, latest } = await readPortalUsers(plan, dirState);
   const joined = new Set([
     ...namesOf(latest),
     ...history.flatMap(({ kind, user }) => (kind === 'device-added' ? [user] : [])),

@@ -18,7 +18,7 @@ export async function kubeadmCommand(
   context: Context,
   { apiVersion = kubeadmVersions[0] }: Options<'kubeadm'>,
 ): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const version = kubeadmVersions.find((each) => each === apiVersion);
   if (version === undefined)
     throw usageError(`no --api-version ${String(apiVersion)}`, `use ${kubeadmVersions.join(' or ')}`);
@@ -27,7 +27,7 @@ export async function kubeadmCommand(
       'kubeadm runs this etcd, so its API servers have their certificates',
       `${command('user add', apiServerUser, '--role', 'root')} keeps their access when auth is enabled`,
     );
-  const isFirst = (await controlPlaneCopies.read(dir)) === undefined;
+  const isFirst = (await controlPlaneCopies.read(dirState)) === undefined;
   const { plan, access, files, configuration } = await addControlPlane(context, version);
   const {
     after: { unreachable, isRunning },
@@ -35,7 +35,7 @@ export async function kubeadmCommand(
     difference,
   } = access;
   const store = unreachable === undefined ? 'done' : 'not reached';
-  if (plan.controlPlane === undefined) await recordControlPlaneCopy(dir, manualCopyHost);
+  if (plan.controlPlane === undefined) await recordControlPlaneCopy(dirState, manualCopyHost);
   else await uploadToControlPlane(openWorkspace(context, plan), plan.controlPlane.hosts);
   return {
     json: () => ({ user: apiServerUser, store, files, configuration, difference }),

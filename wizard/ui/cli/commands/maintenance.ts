@@ -65,7 +65,7 @@ export async function logsCommand(context: Context, given: Options<'logs'>): Pro
   const plan = await readPlan(context);
   const members = selectMembersByName(plan, given.members ?? []);
   const { driver, texts } = runtimeFor(plan);
-  if (!canStartMembers(driver) || (await driver.manager(context.dir)) === 'user')
+  if (!canStartMembers(driver) || (await driver.manager(context.dirState)) === 'user')
     throw usageError('Quorate has not started these members', texts.restartMember());
   let code: ExitCode = exitCodes.done;
   for (const member of members) {

@@ -84,7 +84,7 @@ export async function kitExampleLines(
 
 /** Suggests installing the upkeep timer after all members were started, unless upkeep has run or is scheduled. */
 export async function suggestUpkeep(
-  { terminal, dir }: Context,
+  { terminal, dir, dirState }: Context,
   plan: Plan,
   started: readonly unknown[],
 ): Promise<void> {
@@ -93,6 +93,6 @@ export async function suggestUpkeep(
     import('../../../dir/upkeep-record.ts'),
     import('../../../operations/timer/timer.ts'),
   ]);
-  if (Object.keys(await readUpkeepResults(dir)).length > 0 || (await hasTimer(plan, dir))) return;
+  if (Object.keys(await readUpkeepResults(dirState)).length > 0 || (await hasTimer(plan, dir))) return;
   terminal.next('for daily backups and renewed certificates', command('upkeep --install'));
 }

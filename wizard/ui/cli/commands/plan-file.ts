@@ -29,13 +29,13 @@ interface ReadOptions {
  * @throws {@link WizardError} `plan-refused` if the plan is invalid.
  */
 export async function findPlan(context: Context, { allWarnings }: ReadOptions = {}): Promise<Plan | undefined> {
-  const { dir, terminal } = context;
+  const { dirState, terminal } = context;
   const parsed = await readDirPlan(context);
   if (parsed === undefined) return undefined;
   const { plan, warnings } = parsed;
   for (const warning of warnings) if (allWarnings || !warning.isMinor) printPlanFinding(terminal, warning);
   if (!context.hasDirOption) noteOtherKit(context, plan, 'dir');
-  allowTunnels(plan, dir);
+  allowTunnels(plan, dirState);
   return plan;
 }
 

@@ -60,7 +60,7 @@ const applyLine = ({ interactive }: Terminal, isLive: boolean): string =>
   interactive ? command('apply') : command(isLive ? 'apply --live --yes' : 'apply --yes');
 
 async function compareCluster(context: Context, workspace: Workspace, given: Options<'plan'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const { plan } = workspace;
   const options = {
     depth: 'full',
@@ -88,7 +88,8 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
   if (changes.some(({ outcome }) => outcome === 'refused'))
     return { ...output, footer: remarks, exitCode: exitCodes.failed };
   // Stopped hosts get the plan only from an apply that starts their members.
-  const isLive = given.live === true || (isIdle === true && (await workspace.runtime.driver.manager(dir)) === 'ssh');
+  const isLive =
+    given.live === true || (isIdle === true && (await workspace.runtime.driver.manager(dirState)) === 'ssh');
   const next = changes.some(isAutomatic) ? [`${applyLine(terminal, isLive)} makes the changes`] : [];
   if (changes.length > 0) return { ...output, footer: [...remarks, ...next], exitCode: exitCodes.pending };
   if (!isIdle) return { ...output, summary: { ...describeMatch(plan, unverified), verifications: unverified } };
@@ -98,8 +99,8 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
 
 /** Runs `plan --offline`. */
 async function compareFiles(context: Context, workspace: Workspace): Promise<CommandResult> {
-  const { terminal, dir, now } = context;
-  const { steps, kept } = await computePendingChanges(workspace.plan, dir, now(), { dropsRoots: true });
+  const { terminal, dir, dirState, now } = context;
+  const { steps, kept } = await computePendingChanges(workspace.plan, dirState, now(), { dropsRoots: true });
   const revocations = await usersMissingFromPlan(workspace);
   const edits = await listPendingFields(workspace);
   const count = steps.length + revocations.length;

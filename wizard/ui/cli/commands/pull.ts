@@ -42,7 +42,7 @@ async function trustedFingerprints(
 }
 
 async function installAndReport(context: Context, copies: LatestDirCopies, identity: AgeIdentity): Promise<PullResult> {
-  const { terminal, dir, signal } = context;
+  const { terminal, dir, dirState, signal } = context;
   await ensureFolder(dir);
   return withLock(dir, { command: 'pull', signal }, async () => {
     const result = await installDirCopy(context, copies, identity);
@@ -54,7 +54,7 @@ async function installAndReport(context: Context, copies: LatestDirCopies, ident
       terminal.say(`${dir} ${isChanged ? 'now has' : 'already has'} ${describeDirCopy(copies[0].header)}; verified`);
     if (former !== undefined) terminal.say(`its former files are in ${former}`);
     if (keptRevocations.length > 0) {
-      await updateBundles(plan, dir);
+      await updateBundles(plan, dirState);
       terminal.warn(`kept ${pluralize(keptRevocations.length, 'revocation')} that only one of the copies had`);
       terminal.hint(`to install and share the new revocation list: ${runtimeFor(plan).texts.deliver(dir)}`);
     }
@@ -72,7 +72,7 @@ export async function pullIfOutdated(context: Context, keyFile: string): Promise
   const plan = await readPlan(context);
   if (isFilesOnly(plan)) return false;
   const copies = await fetchLatestDirCopies(context, plan, plan.members, fingerprints);
-  const last = await readLastDirCopy(context.dir);
+  const last = await readLastDirCopy(context.dirState);
   const isNewer = ({ header }: LatestDirCopies[number]): boolean =>
     header.cluster === plan.cluster.name && (last === undefined || isSupersededBy(last, header));
   if (!copies.some(isNewer)) return false;

@@ -17,12 +17,12 @@ import { refuseOnHost } from './on-host.ts';
 import { readWorkspace } from './plan-file.ts';
 
 export async function restartCommand(context: Context, given: Options<'restart'>): Promise<CommandResult> {
-  const { dir } = context;
+  const { dirState } = context;
   await refuseOnHost(context);
   const workspace = await readWorkspace(context);
   const members = selectMembersByName(workspace.plan, given.members ?? []);
   const recordRestart = await prepareRestart(workspace);
-  const manager = await workspace.runtime.driver.manager(dir);
+  const manager = await workspace.runtime.driver.manager(dirState);
   if (manager !== 'local' && manager !== 'ssh') return describeManualSteps(context, workspace, members);
   const restarted = await restartInTurn(workspace, members, (change) => reviewMinorChange(context, given, change));
   await recordRestart(restarted);

@@ -38,11 +38,11 @@ export async function stillWorksAtEnd(
 
 /** Where the user copies the revocation list, only a test shows that a member has it. */
 async function checkCopiedLists(workspace: Workspace, verifications: readonly Verification[]): Promise<void> {
-  const { plan, dir, report, runtime } = workspace;
+  const { plan, dirState, report, runtime } = workspace;
   const untested = verifications.filter(
     (each) => each.claim === 'certificate-rejected' && each.outcome === 'unverified',
   );
-  if (untested.length === 0 || (await runtime.driver.manager(dir)) !== 'user' || isNew(await readStage(workspace)))
+  if (untested.length === 0 || (await runtime.driver.manager(dirState)) !== 'user' || isNew(await readStage(workspace)))
     return;
   const [member = plan.members[0]?.name ?? ''] = membersOf(untested);
   const steps = renderHint(await enforcementSteps(workspace, member));

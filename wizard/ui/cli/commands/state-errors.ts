@@ -1,5 +1,6 @@
 import { connectionFailureOf } from '#cluster';
 import { missingCaError, needsCaImport } from '../../../artifacts/missing-ca.ts';
+import type { DirState } from '../../../dir/dir-state.ts';
 import { upCommandLine } from '../../../members/runtime/hints.ts';
 import { isStopped, runtimeFor } from '../../../members/runtime/runtimes.ts';
 import type { Plan } from '../../../plan/plan.ts';
@@ -10,13 +11,13 @@ import type { ConnectionOptions, Context, GlobalOptions } from '../command.ts';
 import { findPlan } from './plan-file.ts';
 
 /** Says why a member refuses connections, with the command that starts or moves it. */
-async function explainConnectionError(error: Error, plan: Plan, dir: string): Promise<Error> {
+async function explainConnectionError(error: Error, plan: Plan, dirState: DirState): Promise<Error> {
   const notRunning = (what: string, hint: string): WizardError =>
     new WizardError('not-running', what, { cause: error, hint });
   const { driver } = runtimeFor(plan);
-  const [fault] = driver.kind === 'local' ? await driver.diagnose(dir, plan.members) : [];
+  const [fault] = driver.kind === 'local' ? await driver.diagnose(dirState, plan.members) : [];
   if (fault?.command !== undefined) return notRunning(fault.why, fault.next);
-  if (await isStopped(plan, dir))
+  if (await isStopped(plan, dirState))
     return notRunning(`${plan.cluster.name} is not running on this machine`, upCommandLine());
   if (connectionFailureOf(error) !== 'refused') return error;
   return notRunning(error.message, `${command('status')} says why, and how to start the members`);
@@ -36,6 +37,6 @@ export async function explainByState(
   const isRefused = error.code === 'connection-failed' && !namesEndpoint;
   const plan = isRefused || error.code === 'authority-absent' ? await findPlan(context) : undefined;
   if (plan === undefined) return error;
-  if (isRefused) return explainConnectionError(error, plan, context.dir);
-  return (await needsCaImport(plan, context.dir)) ? missingCaError() : error;
+  if (isRefused) return explainConnectionError(error, plan, context.dirState);
+  return (await needsCaImport(plan, context.dirState)) ? missingCaError() : error;
 }

@@ -114,7 +114,7 @@ async function saySummary(context: Context, health: Health, summary: HealthSumma
   const { terminal } = context;
   sayTables(terminal, summary, context, isNotInstalled(health));
   // Show the status even if state.json is damaged.
-  const restores = await readRestoreHistory(context.dir).catch(() => []);
+  const restores = await readRestoreHistory(context.dirState).catch(() => []);
   sayBackup(context, summary, summary.lastBackup, restores.length > 0);
   if (summary.fingerprint !== undefined) terminal.result(`fingerprint for quorate pull: ${summary.fingerprint}`);
   if (terminal.isOnScreen && summary.portal?.running && plan.portal)
@@ -139,7 +139,7 @@ export async function statusCommand(context: Context, given: Options<'status'>):
   const health = await observeHealth(openWorkspace(context, plan), 'quick');
   const summary = summarizeHealth(health, now());
   // Auth that was never enabled does not count: scripts wait for this command to succeed before they run `bootstrap`.
-  const isSound = areOperational(summary.members) && !(await hasLostAuth(plan, context.dir, summary.members));
+  const isSound = areOperational(summary.members) && !(await hasLostAuth(plan, context.dirState, summary.members));
   const exitCode = isSound && !summary.findings.some(isLateAccess) ? exitCodes.done : exitCodes.failed;
   if (html !== undefined) {
     await writePage(context, health, summary, html);

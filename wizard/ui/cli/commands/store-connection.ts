@@ -71,9 +71,9 @@ export async function withClient<Result>(
 }
 
 async function ownStore(context: Context): Promise<Pick<StoreHandle, 'client' | 'user'>> {
-  const { dir } = context;
+  const { dir, dirState } = context;
   const plan = await findPlan(context);
-  if (plan !== undefined) return { client: await connectAsRoot(plan, dir), user: rootUserAndRole };
+  if (plan !== undefined) return { client: await connectAsRoot(plan, dirState), user: rootUserAndRole };
   const hint =
     (await nearbyPlanHint(context)) ??
     'run it where quorate init was run, or specify a folder with --dir or a cluster with --endpoints';

@@ -1,9 +1,8 @@
 // What `quorate up` does about pending edits of the plan, before it starts the members.
 
-import { join } from 'node:path';
-import { PkiError, readText } from '#pki';
+import { PkiError } from '#pki';
 import { describeLostRecord, readRecord } from '../../../dir/applied-plan.ts';
-import { planFile } from '../../../dir/layout.ts';
+import { textOf } from '../../../dir/dir-state.ts';
 import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/plan-store.ts';
 import { requireLocal } from '../../../members/runtime/runtimes.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
@@ -39,7 +38,7 @@ async function applyEdits(context: Context, given: Options<'up'>): Promise<boole
 
 /** Describes why the plan file is not what `up` would start. Undefined if it is. */
 async function describePending(context: Context): Promise<string | undefined> {
-  const { state } = await readRecord(context.dir);
+  const { state } = await readRecord(context.dirState);
   if (state === 'unapplied') return 'the plan has not been applied';
   if (state !== 'present') return describeLostRecord(context.dir, state);
   const fields = await listPendingFields(await reopenWorkspace(await withEditedPlan(context)));
@@ -67,11 +66,11 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
 }
 
 /** Whether the plan file takes away access. One that can't be read may do so. */
-async function mayWithdrawAccess({ dir, now }: Context): Promise<boolean> {
+async function mayWithdrawAccess({ dirState, now }: Context): Promise<boolean> {
   const { withdrawsAccess } = await import('../../../operations/apply/withdrawals.ts');
-  const applied = await readAppliedPlan(dir);
-  const edited = await readText(join(dir, planFile))
-    .then((text) => parseDirPlan(dir, text))
+  const applied = await readAppliedPlan(dirState);
+  const edited = await textOf(dirState.planFile)
+    .then((text) => parseDirPlan(dirState, text))
     .catch(() => undefined);
   return applied === undefined || edited === undefined || withdrawsAccess(applied, edited.plan, now());
 }
@@ -83,7 +82,7 @@ async function mayWithdrawAccess({ dir, now }: Context): Promise<boolean> {
  * @throws {@link WizardError} `plan-differs` if DIR then has no record, so that nothing says what to start.
  */
 export async function offerPendingEdits(context: Context, given: Options<'up'>): Promise<boolean> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   requireLocal(await readPlan(context));
   const pending = await applyIfConfirmed(context, given).catch((error: unknown) => {
     const isAboutPlan = error instanceof PkiError || (error instanceof WizardError && error.code === 'plan-refused');
@@ -91,7 +90,7 @@ export async function offerPendingEdits(context: Context, given: Options<'up'>):
     return `the plan can't be applied, and ${command('plan')} says why`;
   });
   if (pending === undefined) return false;
-  const { state } = await readRecord(dir);
+  const { state } = await readRecord(dirState);
   const hint = [{ text: 'to review and apply the plan', command: ['apply'] }];
   if (state === 'missing' || state === 'damaged') throw new WizardError('plan-differs', pending, { hint });
   if (state !== 'present') return false;

@@ -63,7 +63,7 @@ export async function upkeepCommand(context: Context, given: Options<'upkeep'>):
   const plan = await readPlanOrStandalone(context);
   if (given.uninstall === true) return uninstall(context, plan);
   if (given.status === true) return showStatus(context, plan);
-  if (given.ifDue === true && !(await isUpkeepDue(plan, context.dir, context.now()))) return skipRun(context);
+  if (given.ifDue === true && !(await isUpkeepDue(plan, context.dirState, context.now()))) return skipRun(context);
   const run = given.install === true ? install : runTasks;
   // Print inside the steps, because the later ones may ask or fail.
   const exitCode = await runUpkeepGuarded(context, given, async () =>
@@ -84,8 +84,8 @@ async function endAccess(context: Context, installation: HostInstallation | unde
   return {};
 }
 
-const skipRun = ({ terminal, dir }: Context): CommandResult => ({
-  json: async () => ({ tasks: await readUpkeepResults(dir) }),
+const skipRun = ({ terminal, dirState }: Context): CommandResult => ({
+  json: async () => ({ tasks: await readUpkeepResults(dirState) }),
   text: () => terminal.result('nothing is due'),
 });
 
@@ -156,7 +156,7 @@ function refuseMixtures(given: Options<'upkeep'>): void {
 }
 
 async function install(context: Context, given: Options<'upkeep'>, plan: Plan): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const passphraseFile = resolveOptionalPath(given.caPassphraseFile);
   if (passphraseFile !== undefined) await checkPassphraseFile(passphraseFile, dir);
   const identityFile = resolveOptionalPath(given.identity);
@@ -172,7 +172,7 @@ async function install(context: Context, given: Options<'upkeep'>, plan: Plan): 
     terminal.result(line);
     terminal.say(`after its first scheduled time, check that cron has run it: ${command('upkeep --status')}`);
   }
-  for (const { what, hint } of (await runtimeFor(plan).driver.manager(dir)) === 'ssh'
+  for (const { what, hint } of (await runtimeFor(plan).driver.manager(dirState)) === 'ssh'
     ? await checkUnattendedLogin(plan, context)
     : []) {
     leaveStep(terminal, `${what}, so renewed certificates will not reach the hosts`);
@@ -210,7 +210,7 @@ async function checkRootJob({ terminal, dir }: Context, passphraseFile: string |
 
 /** Triggers the timer's first run, and reports the timer as installed only once systemd has run it. */
 async function verifyTimer(context: Context, plan: Plan): Promise<void> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const timer = timerUnitName(plan);
   terminal.progress(`waiting for the first run of ${timer}`);
   const run = await runTimerNow(plan, context);
@@ -228,7 +228,7 @@ async function verifyTimer(context: Context, plan: Plan): Promise<void> {
     for (const error of run.errors) leaveStep(terminal, `its first run failed: ${error}`);
     if (run.errors.length === 0) terminal.say('its first run succeeded');
   }
-  const problem = await findTimerProblem(plan, dir);
+  const problem = await findTimerProblem(plan, dirState);
   if (problem !== undefined) terminal.warn(problem.what);
   if (problem?.hint !== undefined) terminal.hint(problem.hint);
 }
@@ -265,22 +265,22 @@ async function checkPassphraseFile(path: string, dir: string): Promise<void> {
   await (await openAuthority(join(dir, pkiFolder), passphrase)).close();
 }
 
-async function uninstall({ terminal, dir }: Context, plan: Plan): Promise<CommandResult> {
+async function uninstall({ terminal, dir, dirState }: Context, plan: Plan): Promise<CommandResult> {
   const removed = hasSystemd() && (await removeTimer(plan, dir));
-  await clearUpkeepResults(dir);
+  await clearUpkeepResults(dirState);
   terminal.result(removed ? `removed ${timerUnitName(plan)}` : `there is no ${timerUnitName(plan)}`);
   if (!hasSystemd())
     leaveStep(terminal, 'this machine does not run systemd; remove the line for upkeep with crontab -e');
   return {};
 }
 
-async function showStatus({ terminal, dir, now }: Context, plan: Plan): Promise<CommandResult> {
-  const results = await readUpkeepResults(dir);
+async function showStatus({ terminal, dir, dirState, now }: Context, plan: Plan): Promise<CommandResult> {
+  const results = await readUpkeepResults(dirState);
   const rows = Object.entries(results).map(([name, result]) => [name, result.ranAt, resultText(result)]);
   const next = await nextTimerRun(plan, dir);
   const nextText = next === undefined ? undefined : formatIsoSeconds(next);
   const isInstalled = hasSystemd() && (await hasTimer(plan, dir));
-  const problem = isInstalled ? await findTimerProblem(plan, dir) : undefined;
+  const problem = isInstalled ? await findTimerProblem(plan, dirState) : undefined;
   return {
     json: () => ({ tasks: results, next: nextText ?? null }),
     text() {
@@ -295,7 +295,7 @@ async function showStatus({ terminal, dir, now }: Context, plan: Plan): Promise<
       terminal.warn(problem.what);
       terminal.hint(problem.hint ?? command('upkeep --install'));
     },
-    exitCode: (await overdueTasks(plan, dir, now())).length > 0 ? exitCodes.failed : codeOf(results),
+    exitCode: (await overdueTasks(plan, dirState, now())).length > 0 ? exitCodes.failed : codeOf(results),
   };
 }
 

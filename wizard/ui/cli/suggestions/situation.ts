@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { readText } from '#pki';
+import { onDisk } from '../../../dir/dir-state.ts';
 import { planFile } from '../../../dir/layout.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { openPlanText } from '../../../plan/parse.ts';
@@ -51,7 +52,7 @@ export async function readCluster(dir: string): Promise<Cluster> {
     .then((text) => openPlanText(text, path).plan)
     .catch(() => undefined);
   if (plan === undefined) return { mode: 'none' };
-  const isDeployed = (await runtimeFor(plan).driver.manager(dir)) === 'ssh';
+  const isDeployed = (await runtimeFor(plan).driver.manager(onDisk(dir))) === 'ssh';
   return { plan, mode: isDeployed ? 'deployed' : plan.cluster.run };
 }
 

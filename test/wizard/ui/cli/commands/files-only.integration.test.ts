@@ -7,6 +7,7 @@ import { parseEnv } from 'node:util';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { parse } from 'yaml';
+import { onDisk } from '../../../../../wizard/dir/dir-state.ts';
 import { hasStartedBeforeChange } from '../../../../../wizard/operations/member-state/settings-record.ts';
 import { acceptEtcd } from '../../../../support/flawed-etcd.ts';
 import { filesBelow, temporaryFolder } from '../../../../support/folders.ts';
@@ -136,7 +137,8 @@ test('a member needs a restart if it started while DIR had other settings, also 
   const { dir, run } = await filesFor(t, 'etcd');
   t.like(await run('apply', '--set', 'MemoryMax=1G', '--yes'), { code: 2 });
   const noonOf = (day: number): number => Date.now() / 1000 + (day + 0.5) * 86_400;
-  const needsRestart = (startDay: number): Promise<boolean> => hasStartedBeforeChange(dir, 'm1', noonOf(startDay));
+  const needsRestart = (startDay: number): Promise<boolean> =>
+    hasStartedBeforeChange(onDisk(dir), 'm1', noonOf(startDay));
   for (const [day, value, expected] of [
     [1, '4G', [true, false]],
     [2, '1G', [false, true, false]],

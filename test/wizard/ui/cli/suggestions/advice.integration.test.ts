@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../../wizard/dir/dir-state.ts';
 import { withLock } from '../../../../../wizard/dir/lock.ts';
 import { addDeployedMembers } from '../../../../../wizard/members/runtime/hosts/deployed.ts';
 import { runModes } from '../../../../../wizard/plan/values.ts';
@@ -25,7 +26,7 @@ async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promi
   const member = mode === 'statefulset' ? 'name: demo-0, host: demo-0.demo.default.svc' : 'name: m1, host: 127.0.0.7';
   const cluster = `name: demo, engine: ${engine}, run: ${mode === 'deployed' ? 'systemd' : mode}`;
   writeFileSync(join(dir, 'quorate.yaml'), `version: 1\ncluster: { ${cluster} }\nmembers: [{ ${member} }]\n${access}`);
-  if (mode === 'deployed') await withLock(dir, {}, () => addDeployedMembers(dir, ['m1']));
+  if (mode === 'deployed') await withLock(dir, {}, () => addDeployedMembers(onDisk(dir), ['m1']));
   return dir;
 }
 

@@ -34,13 +34,13 @@ function periodOf(given: Options<'access history'>, now: Date): readonly [start:
 }
 
 export async function accessHistoryCommand(context: Context, given: Options<'access history'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
   if (given.key === '') throw usageError('--key may not be empty');
   const [start, end] = periodOf(given, context.now());
   const plan = await readPlan(context);
-  const { history: all, isComplete } = await synchronizeHistory(plan, dir);
+  const { history: all, isComplete } = await synchronizeHistory(plan, dirState);
   if (!isComplete) terminal.warn('neither the store nor the portal can be read: recent portal events may be missing');
   if (all.length === 0)
     terminal.say(`nothing is recorded yet; while the cluster runs, ${command('apply')} records the present roles`);

@@ -18,8 +18,8 @@ export async function prepareAccessPart(
   given: GlobalOptions,
 ): Promise<{ readonly workspace: Workspace; readonly revoke: readonly string[] }> {
   const workspace = await readWorkspace(await withEditedPlan(context, [['access']]));
-  const { plan, dir, signal } = workspace;
-  await withRootClient(plan, dir, (client) => client.auth.status({ signal })).catch((error: unknown) => {
+  const { plan, dirState, signal } = workspace;
+  await withRootClient(plan, dirState, (client) => client.auth.status({ signal })).catch((error: unknown) => {
     // For local members, `explainByState` names the cause and the command.
     if (plan.cluster.run === 'local' || signal.aborted || !isUnavailable(error) || hasServerResponded(error))
       throw error;

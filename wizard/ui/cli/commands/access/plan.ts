@@ -203,14 +203,14 @@ async function siteOf(
   { declared, own }: Declaration,
   { client, operator }: Connection,
 ): Promise<AccessSite> {
-  const { dir, signal, now } = context;
+  const { dirState, signal, now } = context;
   if (own !== undefined) {
     const workspace = openWorkspace(context, own);
     // A file says nothing about the roles that have left DIR's plan.
     const override = { plan: planFacts(declared), ...(declared !== own.access && { formerRoles: undefined }) };
     return {
       ...(await openDirSite(client, workspace, { override, copies: 'store' })),
-      operator: (await operatorOfDir(dir)) ?? operator,
+      operator: (await operatorOfDir(dirState)) ?? operator,
     };
   }
   return {

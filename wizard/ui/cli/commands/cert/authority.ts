@@ -36,25 +36,25 @@ import { withCaEdits } from './pending-edits.ts';
 import { confirmWarnings, readChain, readSuppliedCa } from './supplied-ca.ts';
 
 export async function caImportCommand(context: Context, given: Options<'cert ca-import'>): Promise<CommandResult> {
-  const { dir } = context;
+  const { dir, dirState } = context;
   const folder = join(dir, pkiFolder);
   const { certificates, key, passphrase: own } = await readSuppliedCa(context, given.certificate, given);
   const checks = await checksOf(context, given);
   const { plan } = checks;
-  if (plan !== undefined && (await isAdopted(dir)) && (await needsCaImport(plan, dir))) {
+  if (plan !== undefined && (await isAdopted(dirState)) && (await needsCaImport(plan, dirState))) {
     validateAuthorityChain({ certificates, key: authorityPublicKey(key), now: context.now() });
     await requireClientCa(openWorkspace(context, plan), { certificates, key }, context.now());
-  } else await requireAdoptedCa(dir, certificates);
+  } else await requireAdoptedCa(dirState, certificates);
   const passphrase = isTokenUri(String(given.key)) ? undefined : (own ?? (await context.passphrases.forNew()));
   const notes = await importCa(context, { certificates, key, passphrase }, checks);
   await warnOfShortLife(context, plan, folder);
-  if (await isAdopted(dir)) await recordClientsNear(dir, [given.certificate], { ca: pemOf(certificates) });
+  if (await isAdopted(dirState)) await recordClientsNear(dirState, [given.certificate], { ca: pemOf(certificates) });
   const history = checks.plan === undefined ? [] : await importCaHistory(context, checks.plan, given.certificate);
-  if (plan !== undefined && (await isAdopted(dir))) await tryImportedRevocations(openWorkspace(context, plan));
+  if (plan !== undefined && (await isAdopted(dirState))) await tryImportedRevocations(openWorkspace(context, plan));
   // Omit the note about an empty revocation list if the ledger has revocations, or if the first deployment will import
   // the list that the adopted members use.
   const keepsCrl =
-    (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dir))) ||
+    (checks.plan?.cluster.run === 'systemd' && (await isAdopted(dirState))) ||
     (await withDirLedger(context, (ledger) => ledger.revocations().size > 0));
   const [{ commonName, notAfter }] = certificates;
   const certificate = join(folder, authorityFiles.certificate);

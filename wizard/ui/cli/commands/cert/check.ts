@@ -31,7 +31,7 @@ export async function checkCertificates(
   plan: Plan,
   inventory: readonly InventoryEntry[],
 ): Promise<CommandResult> {
-  const { terminal, dir, now } = context;
+  const { terminal, dir, dirState, now } = context;
   const at = now();
   const entries = inventory.toSorted((a, b) => Number(b.kind === 'file') - Number(a.kind === 'file'));
   const metricsFile = resolveOptionalPath(given.metricsFile);
@@ -41,7 +41,7 @@ export async function checkCertificates(
     );
     const metrics = [
       await certificateMetrics(entries, dir, at),
-      await upkeepMetrics(plan, dir, at),
+      await upkeepMetrics(plan, dirState, at),
       await lateAccessMetrics(openWorkspace(context, plan)),
     ];
     await replaceFile(metricsFile, metrics.join(''), 0o644);

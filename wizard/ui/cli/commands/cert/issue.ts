@@ -81,7 +81,7 @@ export async function certIssueCommand(
   given: Options<'cert issue'>,
   [wanted]: Operands,
 ): Promise<CommandResult> {
-  const { terminal, dir, now, environment } = context;
+  const { terminal, dir, dirState, now, environment } = context;
   const plan = await readPlanOrStandalone(context, false);
   const parse = (name: string | undefined): AdHocIssueRequest =>
     parseIssueArguments(
@@ -112,7 +112,7 @@ export async function certIssueCommand(
     await keepOutOfGit([join(out, `${request.fileName}.key`)], 'omit --out, or name a new folder');
   terminal.holdMessages();
   const isNewCa = !hasCluster(plan) && (await ensureCa({ ...context, passphrases }, plan));
-  const authority = await openDirAuthority({ dir, passphrases });
+  const authority = await openDirAuthority({ dir, dirState, passphrases });
   const profile = profileName(request.profile);
   const folder = out ?? join(dir, issuedFolder(profile));
   const { certified, certificatePath, keyPath } = await withDirOwnership(dir, () =>

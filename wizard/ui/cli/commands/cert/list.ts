@@ -30,10 +30,10 @@ export async function certListCommand(context: Context, given: Options<'cert lis
   const { terminal } = context;
   const now = context.now();
   const listing = parseListing(given, now);
-  await syncPortalRecordsInDir(context.dir, now);
+  await syncPortalRecordsInDir(context.dirState, now);
   const { entries, reservations, more } = await withDirLedgers(context, (ledgers) => readPage(ledgers, listing));
   const unlisted = await findUnlisted(context, given, listing);
-  const successors = await findSuccessors(entries, () => findValidPlan(context), context.dir, now);
+  const successors = await findSuccessors(entries, () => findValidPlan(context), context.dirState, now);
   return {
     json() {
       const reserved = reservations.map((reservation) => ({ ...reservation, state: 'reserved' }));

@@ -63,7 +63,7 @@ function checkOptions(given: Options<'cert rotate-ca'>): void {
 export async function rotateCa(session: Context, given: Options<'cert rotate-ca'>): Promise<CommandResult> {
   const begins = given.cancel !== true && given.status !== true && (await readRotationStage(session.dir)) === 'none';
   const context = begins ? await withCaEdits(session) : session;
-  const { terminal, dir, now } = context;
+  const { terminal, dir, dirState, now } = context;
   checkOptions(given);
   const plan = await readPlan(context);
   if (given.status === true) return showStatus(context, plan);
@@ -94,7 +94,7 @@ export async function rotateCa(session: Context, given: Options<'cert rotate-ca'
     confirmFinish: async () => {
       lockedOut = await confirmFinish(context, given, plan);
     },
-    syncPortal: () => syncPortalRecords(plan, dir, now()),
+    syncPortal: () => syncPortalRecords(plan, dirState, now()),
   }).finally(async () => {
     if ((await readProgress()) !== before) await recordApplied(context);
   });
@@ -123,11 +123,11 @@ async function confirmStart({ terminal }: Context, { yes }: Options<'cert rotate
 }
 
 async function cancel(context: Context, given: Options<'cert rotate-ca'>, plan: Plan): Promise<CommandResult> {
-  const { terminal, dir, now } = context;
+  const { terminal, dir, dirState, now } = context;
   terminal.holdMessages();
   const cancelled = await cancelCaRotation({
     ...openWorkspace(context, plan),
-    syncPortal: () => syncPortalRecords(plan, dir, now()),
+    syncPortal: () => syncPortalRecords(plan, dirState, now()),
     async confirmCancel(hasNewKits) {
       if (!hasNewKits) return;
       terminal.endProgress();

@@ -4,6 +4,7 @@ import { withoutWithheldKits } from '../../../../artifacts/withheld-kits.ts';
 import { ledgerEntryName } from '../../../../certificates/find.ts';
 import { type ManagedCertificate, readManagedCertificates } from '../../../../certificates/managed.ts';
 import { manualCopyHost, outdatedControlPlaneHosts, recordControlPlaneCopy } from '../../../../dir/control-plane.ts';
+import type { DirState } from '../../../../dir/dir-state.ts';
 import { issuedFolder, kubeadmFolder, oldPkiFolder, pkiFolder } from '../../../../dir/layout.ts';
 import { rotationReplacesKeys, serverCaFolder } from '../../../../dir/rotation-stage.ts';
 import { copyToControlPlaneHint, restartApiServerHint } from '../../../../operations/kubernetes/bundles.ts';
@@ -24,7 +25,7 @@ import { kitRenewalHints, labelledNamesLine, namesOf, sendKitsHint } from '../ki
 
 // The instructions and warnings about clients that `cert rotate-ca` prints.
 
-type Place = Pick<Context, 'dir' | 'now'>;
+type Place = Pick<Context, 'dir' | 'dirState' | 'now'>;
 
 /** The maximum number of entries printed. */
 const maxShown = 10;
@@ -34,11 +35,11 @@ const abridged = (items: readonly string[]): string =>
 
 /** What clients have to do before `--finish`. */
 export async function clientRotationInstructions(plan: Plan, place: Place): Promise<string[]> {
-  const { dir, now } = place;
+  const { dir, dirState, now } = place;
   const newKeys = await rotationReplacesKeys(dir);
-  const held = await readManagedCertificates(plan, dir, now());
+  const held = await readManagedCertificates(plan, dirState, now());
   const revoked = new Set(namesOf(held.filter(({ standing }) => standing === 'revoked')));
-  const users = kitUsersOf(await withoutWithheldKits(plan, dir)).filter(({ name }) => !revoked.has(name));
+  const users = kitUsersOf(await withoutWithheldKits(plan, dirState)).filter(({ name }) => !revoked.has(name));
   const unreplaced = await findUnreplacedCertificates(plan, dir, now());
   const adopted = new Set(unreplaced.filter(({ foundAt }) => foundAt !== undefined).map(ledgerEntryName));
   const others = [
@@ -71,9 +72,9 @@ export async function clientRotationInstructions(plan: Plan, place: Place): Prom
       namesOf(users.filter(({ key }) => key === 'elsewhere')),
     ),
     ...labelledNamesLine('these certificates are revoked, and were not replaced', [...revoked]),
-    ...(newKeys ? await newKeyLines(plan, dir, held) : await kitRenewalHints(plan, dir, 'the new CA')),
+    ...(newKeys ? await newKeyLines(plan, dir, held) : await kitRenewalHints(plan, dirState, 'the new CA')),
     ...(await keyTypeLines(plan, dir, oldKeys)),
-    ...(await kubernetesSteps(plan, dir)),
+    ...(await kubernetesSteps(plan, dirState)),
     ...labelledNamesLine('any client that still uses one of these adopted certificates needs a kit', [...adopted]),
     ...(others.length === 0 ? [] : [`${reissue}: ${abridged(others)}`]),
   ];
@@ -134,7 +135,8 @@ async function newKeyLines(plan: Plan, dir: string, held: readonly ManagedCertif
 
 const hasApiServer = (plan: Plan): boolean => usersOf(plan).some(({ name }) => name === apiServerUser);
 
-async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
+async function kubernetesSteps(plan: Plan, dirState: DirState): Promise<string[]> {
+  const { dir } = dirState;
   if (!hasApiServer(plan)) return [];
   const folder = join(dir, kubeadmFolder);
   const restart = 'restart its API server, which reads the CA only at startup';
@@ -142,7 +144,7 @@ async function kubernetesSteps(plan: Plan, dir: string): Promise<string[]> {
     return [`Kubernetes: copy the kit of ${apiServerUser} to each control plane host, and ${restart}`];
   // Hosts that the plan lists in `controlPlane` receive the files automatically at the end of this command.
   if (plan.controlPlane !== undefined) return [];
-  await recordControlPlaneCopy(dir, manualCopyHost);
+  await recordControlPlaneCopy(dirState, manualCopyHost);
   return [
     `Kubernetes: copy the new files to each control plane host, one at a time, and ${restart}:`,
     `  ${copyToControlPlaneHint(plan, dir)}`,
@@ -157,8 +159,8 @@ export interface RotationLockouts {
   readonly unknown: readonly string[];
 }
 
-export async function findRotationLockouts(plan: Plan, { dir, now }: Place): Promise<RotationLockouts> {
-  const held = await readManagedCertificates(plan, dir, now());
+export async function findRotationLockouts(plan: Plan, { dir, dirState, now }: Place): Promise<RotationLockouts> {
+  const held = await readManagedCertificates(plan, dirState, now());
   const oldKeys = await findOldKeys(plan, dir, held);
   const renewal = ({ name, artifact }: ManagedCertificate): string =>
     artifact.kind === 'key-pair' && oldKeys.names.includes(name)
@@ -175,7 +177,7 @@ export async function findRotationLockouts(plan: Plan, { dir, now }: Place): Pro
           : renewal(file),
     };
   });
-  const apiServers = (await outdatedControlPlaneHosts(plan, dir)).map((name) => ({
+  const apiServers = (await outdatedControlPlaneHosts(plan, dirState)).map((name) => ({
     name,
     reason: 'its API server lacks the new files',
     remedy: command('kubeadm --yes'),
@@ -186,7 +188,7 @@ export async function findRotationLockouts(plan: Plan, { dir, now }: Place): Pro
     remedy: `send it its kit again afterwards, or first run ${command('user passwd', name)}`,
     remedyAfterwards: 'send it its kit again',
   }));
-  const portal = await portalLockouts(plan, dir, now(), pkiFolder);
+  const portal = await portalLockouts(plan, dirState, now(), pkiFolder);
   return {
     clients: [...portal.users, ...certificates, ...apiServers, ...passwords],
     unknown: [

@@ -40,8 +40,8 @@ import { findingTotals } from './lint.ts';
 
 /** Runs `quorate cert verify`. Exits with 1 if it finds errors. */
 export async function certVerifyCommand(context: Context, given: Options<'cert verify'>): Promise<CommandResult> {
-  const { terminal, dir, now } = context;
-  const options = { dir, now: now() };
+  const { terminal, dir, dirState, now } = context;
+  const options = { dir, dirState, now: now() };
   const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
   if (given.live === true && paths.length === 0) await requirePlanFile(context);
@@ -74,9 +74,9 @@ async function verifyPaths(
   skip: (check: SkippedCheck) => void,
   caFiles: Set<string | undefined>,
 ): Promise<VerificationResult[]> {
-  const { dir } = options;
+  const { dir, dirState } = options;
   const known: VerifyTarget[] =
-    plan === undefined ? [] : [...(await plannedVerifyTargets(plan, dir)), ...(await issuedVerifyTargets(dir))];
+    plan === undefined ? [] : [...(await plannedVerifyTargets(plan, dirState)), ...(await issuedVerifyTargets(dir))];
   const { subjects, authorities, lists, skipped } = await collectVerifyTargets(paths, known, dir, {
     key: given.key,
     ca: given.ca,

@@ -77,13 +77,13 @@ function withVariables(
 }
 
 async function connectToPlan(context: Context, plan: Plan, as: string | undefined): Promise<Connection> {
-  const user = as ?? ((await needsCaImport(plan, context.dir)) ? rootUserAndRole : exampleUser(plan).name);
+  const user = as ?? ((await needsCaImport(plan, context.dirState)) ? rootUserAndRole : exampleUser(plan).name);
   const names = usersOf(plan).map(({ name }) => name);
   if (!names.includes(user)) {
     const hint = `its users are ${names.join(', ')}`;
     throw new WizardError('no-such-user', `the plan has no user ${JSON.stringify(user)}`, { hint });
   }
-  const client = await connectAs(user, plan, context.dir).catch((cause: Error) => {
+  const client = await connectAs(user, plan, context.dirState).catch((cause: Error) => {
     const hint = `${command('apply')} creates missing certificates; --as NAME connects as another user`;
     const what = `the client kit of ${user} cannot be used: ${cause.message}`;
     throw new WizardError('files-refused', what, { cause, hint });

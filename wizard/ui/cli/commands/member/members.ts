@@ -119,13 +119,13 @@ const membershipOptions = (given: Omit<Options<'member add'>, 'names'>): Members
 });
 
 /** Client kits list the endpoints. A client with an old list loses access once all members on it are gone. */
-export async function printNewEndpoints({ terminal, dir }: Context, plan: Plan): Promise<void> {
+export async function printNewEndpoints({ terminal, dir, dirState }: Context, plan: Plan): Promise<void> {
   terminal.say('the endpoints have changed; a client keeps working while one of its old endpoints is a member');
   if (isFilesOnly(plan) && plan.portal?.member !== undefined)
     terminal.say(
       `the portal on ${plan.portal.member} needs them before users renew: ${runtimeFor(plan).texts.deliver(dir)}`,
     );
-  (await kitRenewalHints(plan, dir, 'the new endpoints')).forEach(terminal.say);
+  (await kitRenewalHints(plan, dirState, 'the new endpoints')).forEach(terminal.say);
   const ofPatroni = applicationOf(plan) === 'patroni' ? ['update etcd3.hosts in every patroni.yml'] : [];
   const tasks = [...sendKitsHint(kitUsersOf(plan)), ...ofPatroni];
   if (tasks.length > 0) terminal.next(tasks.join('; '));

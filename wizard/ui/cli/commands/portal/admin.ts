@@ -9,12 +9,12 @@ import type { CommandResult } from '../../result.ts';
 import { readPlan } from '../plan-file.ts';
 
 export async function portalAdminCommand(context: Context): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const plan = await readPlan(context);
   if (plan.portal === undefined || !(await hasPortal(plan, dir)))
     throw usageError('the cluster has no portal yet', `${command('portal')} starts one`);
-  await synchronizeHistory(plan, dir);
-  const token = await withPortalRecords(plan, dir, (_records, store) =>
+  await synchronizeHistory(plan, dirState);
+  const token = await withPortalRecords(plan, dirState, (_records, store) =>
     createAdminLink(store, currentUsername(), context.now()),
   );
   const link = `${portalUrl(plan.portal)}/people/link#${token}`;

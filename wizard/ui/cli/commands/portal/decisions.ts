@@ -36,8 +36,8 @@ import { readPlan } from '../plan-file.ts';
 import { chooseEndDate } from '../resulting-access.ts';
 import { endDateFormatOf, formatGrantExpiry, noEndDate, parseUntilOption } from '../until.ts';
 
-async function readPending({ dir, now }: Context, plan: Plan) {
-  const view = await synchronizePortal(plan, dir, now());
+async function readPending({ dirState, now }: Context, plan: Plan) {
+  const view = await synchronizePortal(plan, dirState, now());
   return {
     pending: pendingInvitations(view, now()),
     devices: view.devices,
@@ -161,7 +161,7 @@ async function resumeApproval(
   given: Options<'user approve'>,
   history: AccessHistory,
 ): Promise<Approval | undefined> {
-  const stored = await withPortalRecords(plan, context.dir, (records) => records.invitations());
+  const stored = await withPortalRecords(plan, context.dirState, (records) => records.invitations());
   const found = findInterruptedApproval(stored, history, { name: given.file, now: context.now() });
   if (found === undefined) return undefined;
   const { waiting, grant } = found;
@@ -183,7 +183,7 @@ export async function approvePendingRequest(
   plan: Plan,
   given: Options<'user approve'>,
 ): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   const name = given.file;
   const { pending, desk, history } = await readPending(context, plan);
   const isWaiting = pending.some((each) => each.name === name && each.state === 'waiting');
@@ -194,7 +194,7 @@ export async function approvePendingRequest(
   terminal.holdMessages();
   const workspace = openWorkspace(context, plan);
   const compare = await watchAccess(workspace, [name]);
-  await withApprovalContext(plan, dir, { ...desk, now: context.now() }, approval.write);
+  await withApprovalContext(plan, dirState, { ...desk, now: context.now() }, approval.write);
   const difference = await compare();
   // The approval of a key alone grants no role.
   const probes = waiting.request === undefined ? [] : [userRolesProbe(name, 'granted', roles)];
@@ -279,11 +279,11 @@ function describeApproval(approval: Approval): string {
 
 /** Runs `quorate user reject`. */
 export async function rejectAccessRequest(context: Context, given: Options<'user reject'>): Promise<CommandResult> {
-  const { dir } = context;
+  const { dirState } = context;
   const plan = await readPlan(context);
   const { pending, desk } = await readPending(context, plan);
   const waiting = waitingOf(pending, given.name);
-  await withApprovalContext(plan, dir, desk, (at) => withdrawInvitation(at, waiting, given.reason));
+  await withApprovalContext(plan, dirState, desk, (at) => withdrawInvitation(at, waiting, given.reason));
   return {
     summary: { headline: `rejected the ${waiting.request === undefined ? 'key' : 'request'} of ${waiting.name}` },
   };
@@ -291,7 +291,7 @@ export async function rejectAccessRequest(context: Context, given: Options<'user
 
 /** Runs `quorate invite --withdraw`. */
 export async function withdrawInvitations(context: Context, given: Options<'invite'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   const { name, role, from, until } = given;
   if (name === undefined || (role ?? from ?? until ?? given.read ?? given.write ?? given.readwrite) !== undefined)
     throw usageError('--withdraw takes only a name', [{ command: ['invite', 'NAME', '--withdraw'] }]);
@@ -302,7 +302,7 @@ export async function withdrawInvitations(context: Context, given: Options<'invi
     const hint = `if it was used: ${command('device list')} shows by which device, and ${command('device revoke')} ends its access`;
     throw new WizardError('answer-refused', `${quoteValue(name)} has no open invitation`, { hint });
   }
-  await withApprovalContext(plan, dir, desk, async (at) => {
+  await withApprovalContext(plan, dirState, desk, async (at) => {
     for (const each of own) await withdrawInvitation(at, each);
   });
   // Don't suggest removing a user who has a kit: the invitation may have been for another person with the same name.

@@ -20,9 +20,9 @@ const title = (device: Device): string =>
   `${quoteIfNeeded(device.name ?? 'unnamed')} (${shortId(device)}) of ${device.user}`;
 
 export async function deviceListCommand(context: Context, given: Options<'device list'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   const plan = await readPlan(context);
-  const view = await synchronizePortal(plan, dir, context.now());
+  const view = await synchronizePortal(plan, dirState, context.now());
   if (view.store === undefined && !view.journalRead)
     terminal.warn('neither the cluster nor the portal answers, so the list is incomplete');
   const devices = view.devices
@@ -81,9 +81,9 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
 }
 
 export async function deviceRevokeCommand(context: Context, given: Options<'device revoke'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   const plan = await readPlan(context);
-  const device = chooseDevice((await synchronizePortal(plan, dir, context.now())).devices, given);
+  const device = chooseDevice((await synchronizePortal(plan, dirState, context.now())).devices, given);
   await requireConfirmation(
     context,
     given,

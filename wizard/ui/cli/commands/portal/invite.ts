@@ -74,7 +74,7 @@ export async function inviteCommand(context: Context, given: Options<'invite'>):
   if (given.json !== true) await checkReach(context, invitees, { isGuided, isList: given.from !== undefined });
   const { plan: before } = await reopenWorkspace(context);
   const guide = isGuided ? await import('./offer.ts') : undefined;
-  const placement = before.portal === undefined ? await guide?.placeNewPortal(before, dir) : undefined;
+  const placement = before.portal === undefined ? await guide?.placeNewPortal(before, context.dirState) : undefined;
   const approve = given.approve === true;
   terminal.holdMessages();
   const invitations = await inviteUsers(context, {

@@ -21,9 +21,9 @@ import { parsePrefixOptions } from '../role/permissions.ts';
 import { noEndDate, parseUntilOption } from '../until.ts';
 import { readUserList } from './user-list.ts';
 
-async function isUser({ dir, now }: Context, plan: Plan, name: string): Promise<boolean> {
+async function isUser({ dirState, now }: Context, plan: Plan, name: string): Promise<boolean> {
   if (usersOf(plan).some((user) => user.name === name)) return true;
-  return ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).has(name);
+  return ownersOutsidePlan(plan, await synchronizePortal(plan, dirState, now())).has(name);
 }
 
 /** Prompts for the new user's name and access, and returns them as options of `invite`. */

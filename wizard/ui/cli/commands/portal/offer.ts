@@ -1,6 +1,7 @@
 // Offers to set up and start a portal, for commands that need one.
 
 import { isPortalRunning } from '../../../../access/records/synchronize.ts';
+import type { DirState } from '../../../../dir/dir-state.ts';
 import { probePort } from '../../../../members/runtime/ports.ts';
 import { runtimeFor } from '../../../../members/runtime/runtimes.ts';
 import { resolveHost } from '../../../../members/runtime/ssh/survey.ts';
@@ -20,8 +21,8 @@ const portsTried = 20;
  * Chooses where a cluster's first portal runs: on a member's host if possible, which gives an empty result, or else on
  * a free port of this machine.
  */
-export async function placeNewPortal(plan: Plan, dir: string): Promise<PortalPlacement> {
-  if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dir))) return {};
+export async function placeNewPortal(plan: Plan, dirState: DirState): Promise<PortalPlacement> {
+  if (canRunPortal(plan.cluster) && !(await awaitsTakeover(plan, dirState))) return {};
   const host = plan.cluster.run === 'local' ? undefined : ownPortalHost(plan);
   for (let port: number = defaultPortal.port; port < defaultPortal.port + portsTried; port += 1)
     if ((await probePort('0.0.0.0', port)) === undefined) return { host, port };
@@ -35,7 +36,7 @@ export async function offerToStartPortal(context: Context, plan: Plan, portal: P
   if (
     !(member === undefined
       ? (await resolveHost(host)).some(isOwnHost)
-      : (await runtimeFor(plan).driver.manager(context.dir)) === 'ssh')
+      : (await runtimeFor(plan).driver.manager(context.dirState)) === 'ssh')
   )
     return;
   const action = member === undefined ? 'Start it on this machine' : `Install it on ${member}`;

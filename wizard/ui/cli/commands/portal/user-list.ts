@@ -34,7 +34,7 @@ export async function readUserList(
     defaults: { roles: given.role ?? [], until, isDuration: parseDuration(given.until ?? '') > 0 },
     knownRoles: [rootUserAndRole, ...plan.access.roles.map((role) => role.name)],
     knownUsers: usersOf(plan).map((user) => user.name),
-    formerUsers: (await readRoster(plan, context.dir, now)).removed.map((user) => user.name),
+    formerUsers: (await readRoster(plan, context.dirState, now)).removed.map((user) => user.name),
     now,
     warn: (text) => context.terminal.warn(text),
   });

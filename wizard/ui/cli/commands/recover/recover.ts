@@ -39,13 +39,13 @@ import { parseRestoreChoices, readIdentityOption } from './restore-options.ts';
 
 /** Runs `quorate recover`. Exits with 2 if a dry run finds a problem. */
 export async function recoverCommand(session: Context, given: Options<'recover'>): Promise<CommandResult> {
-  const { terminal, dir } = session;
+  const { terminal, dir, dirState } = session;
   await refuseOnHost(session);
   const context = given.backup === undefined ? session : await withNewIdentity(session);
   const plan = await readPlan(context);
   if (
     (given.backup ?? given.replace ?? given.drop) !== undefined &&
-    (await runtimeFor(plan).driver.manager(dir)) === 'user'
+    (await runtimeFor(plan).driver.manager(dirState)) === 'user'
   )
     throw usageError(
       'Quorate has not started these members, so it can only repair a full store',
@@ -101,7 +101,7 @@ export async function recoverWithReview(
   before: Plan,
   { review, ...request }: ReviewedRecovery,
 ): Promise<RecoveryOutcome> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const dryRun = given.dryRun === true;
   let restored: RestoreResult | undefined;
   const repair = (plan: Plan, asked: typeof request) =>
@@ -126,7 +126,7 @@ export async function recoverWithReview(
   if (dryRun && repairs.length > 0) return { repairs };
   const workspace = await readWorkspace(context);
   const { plan } = workspace;
-  const verify = (): Promise<void> => verifyWrites(plan, { dir, ...waitOptions(context) });
+  const verify = (): Promise<void> => verifyWrites(plan, { dir, dirState, ...waitOptions(context) });
   if (!dryRun)
     await verify().catch(async (error: unknown) => {
       if (!isStoreFull(error) || repairs.some(({ problem }) => problem === 'full')) explainQuota(error);
@@ -134,7 +134,7 @@ export async function recoverWithReview(
       repairs.push(...(await repair(plan, { ...request, replacements: new Map(), restores: false })));
       await verify().catch(explainQuota);
     });
-  if (!dryRun && (await runtimeFor(plan).driver.manager(dir)) !== 'user') {
+  if (!dryRun && (await runtimeFor(plan).driver.manager(dirState)) !== 'user') {
     // Confirming a repair also covers the following steps, so don't ask again.
     const agreed = repairs.length === 0 ? workspace : withConsent(workspace);
     if (repairs.length > 0) await resumePortal(workspace);
@@ -155,9 +155,9 @@ export async function recoverWithReview(
 /**
  * Suggests reissuing lost invitations. They are kept in the store, so a restore loses those newer than its snapshot.
  */
-async function suggestNewInvitations({ terminal, dir, now }: Context, plan: Plan): Promise<void> {
+async function suggestNewInvitations({ terminal, dirState, now }: Context, plan: Plan): Promise<void> {
   if (plan.portal === undefined) return;
-  const names = findLostInvitations(await synchronizePortal(plan, dir, now()), now());
+  const names = findLostInvitations(await synchronizePortal(plan, dirState, now()), now());
   const [first, ...others] = names;
   if (first === undefined) return;
   const what = `the invitation of ${formatNames(names)} no longer works; for a new one`;

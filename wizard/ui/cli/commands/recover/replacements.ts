@@ -31,7 +31,10 @@ export async function readReplacements(
   written: Plan,
   given: Options<'recover'>,
 ): Promise<MemberReplacements> {
-  const plan = { ...written, members: [...written.members, ...(await membersAwaitingRebuild(written, context.dir))] };
+  const plan = {
+    ...written,
+    members: [...written.members, ...(await membersAwaitingRebuild(written, context.dirState))],
+  };
   const drop = await withoutDropped(context, plan, given.drop ?? []);
   const replaced = (given.replace ?? []).map(splitNamedAddress);
   const names = [...replaced.map(({ name }) => name), ...drop];

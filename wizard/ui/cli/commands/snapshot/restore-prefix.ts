@@ -52,7 +52,7 @@ export async function restorePrefix(
   prefix: string,
   path: string,
 ): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   if (wholeStoreOptions.some((name) => given[name] !== undefined))
     throw usageError(
       '--prefix writes to the running store',
@@ -61,7 +61,7 @@ export async function restorePrefix(
   const plan = await readPlan(context);
   const workspace = openWorkspace(context, plan);
   const request = { file: resolve(given.file), prefix, skipHashCheck: given.skipHashCheck === true };
-  return withRootClient(plan, dir, async (client) => {
+  return withRootClient(plan, dirState, async (client) => {
     const planned = await planKeyRestore(workspace, client, request);
     const { revision, missing, skipped } = planned;
     await acceptOrigin(context, workspace, given, { file: request.file, path });

@@ -35,7 +35,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
   const workspace = await readWorkspace(context);
   const { plan } = workspace;
   const [view, observed] = await Promise.all([
-    readPortalUsers(plan, context.dir),
+    readPortalUsers(plan, context.dirState),
     observeStore(workspace, { roles: [] }),
   ]);
   const report = await reportUsers(workspace, view.history, observed);
@@ -51,8 +51,8 @@ export async function userListCommand(context: Context, given: Options<'user lis
       .map((each) => [each.name, each]),
   );
   const latest = new Map(view.latest.map((each) => [each.name, each]));
-  const withPassword = await namesWithPassword(plan, context.dir, now);
-  const adopted = new Set(await currentAdoptedUsers(context.dir));
+  const withPassword = await namesWithPassword(plan, context.dirState, now);
+  const adopted = new Set(await currentAdoptedUsers(context.dirState));
   const listWith = (certificationOf: ReturnType<typeof certifications>) =>
     listedUsers(plan, report.users, withPassword).map((user) => ({
       ...user,
@@ -61,7 +61,7 @@ export async function userListCommand(context: Context, given: Options<'user lis
       ...(view.stranded?.has(user.name) && { needsInvitation: true }),
       invitation: invitationOf(invitations.get(user.name), now),
     }));
-  const users = (await needsCaImport(plan, context.dir))
+  const users = (await needsCaImport(plan, context.dirState))
     ? listWith(() => ({}))
     : await withDirLedger(context, (ledger) => listWith(certifications(ledger, now)));
   const soonest = expiringOf(given, now);

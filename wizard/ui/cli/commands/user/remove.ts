@@ -107,9 +107,9 @@ async function review(
   workspace: Workspace,
   names: readonly string[],
 ): Promise<void> {
-  const { plan, dir, now, report } = workspace;
+  const { plan, dirState, now, report } = workspace;
   names.forEach(requireRemovableName);
-  const { store } = await synchronizePortal(plan, dir, now());
+  const { store } = await synchronizePortal(plan, dirState, now());
   const known = new Set([...usersOf(plan), ...(store?.people ?? [])].map(({ name }) => name));
   let certificates = 0;
   await checkEach(names, async (name) => {
@@ -125,8 +125,8 @@ async function review(
 }
 
 async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
-  const { plan, dir, now } = workspace;
-  if (await needsCaImport(plan, dir)) return 0;
+  const { plan, dir, dirState, now } = workspace;
+  if (await needsCaImport(plan, dirState)) return 0;
   const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()));
   return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
 }

@@ -20,7 +20,7 @@ import { readPlan } from '../plan-file.ts';
 
 /** Runs `quorate user renew`. The argument is a user in DIR, or the folder of a kit that came from a portal. */
 export async function userRenewCommand(context: Context, given: Options<'user renew'>): Promise<ExitCode> {
-  const { terminal, dir } = context;
+  const { terminal, dir, dirState } = context;
   const folder = resolve(given.name);
   const portal = await readKitPortal(folder);
   if (portal !== undefined) {
@@ -39,7 +39,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const isOfPortal = plan.access.users.some(({ name, key }) => name === given.name && key === 'portal');
   if (
     isOfPortal ||
-    (await synchronizePortal(plan, dir, context.now())).store?.people.some(({ name }) => name === given.name)
+    (await synchronizePortal(plan, dirState, context.now())).store?.people.some(({ name }) => name === given.name)
   )
     throw usageError(
       `${given.name} gets certificates from the portal, and renews them with sh renew.sh in the kit's folder`,

@@ -26,7 +26,7 @@ import { concludeRevocation } from '../revocation.ts';
 /** How a user gets a new certificate. */
 type Way = 'kit' | 'invitation' | 'sign-in' | 'request';
 
-async function findWay({ plan, dir, now }: Workspace, name: string): Promise<Way> {
+async function findWay({ plan, dirState, now }: Workspace, name: string): Promise<Way> {
   if (name === rootUserAndRole)
     throw usageError('Quorate signs in as root, so its new kit has to come first', [
       {
@@ -34,7 +34,7 @@ async function findWay({ plan, dir, now }: Workspace, name: string): Promise<Way
         command: ['cert', 'renew', name, '--new-key'],
       },
     ]);
-  const owner = ownersOutsidePlan(plan, await synchronizePortal(plan, dir, now())).get(name);
+  const owner = ownersOutsidePlan(plan, await synchronizePortal(plan, dirState, now())).get(name);
   if (owner !== undefined) return owner === 'sign-in' ? 'sign-in' : 'invitation';
   const { key } = requireUser(plan, name);
   if (key === undefined) return 'kit';
@@ -45,10 +45,10 @@ async function findWay({ plan, dir, now }: Workspace, name: string): Promise<Way
  * Whether a user whom the ledger lacks has no certificate. An invited user may have none yet, and a rotation of the CA
  * replaces no revoked one. The certificates of an adopted client, or of a portal that is down, may only be unknown.
  */
-async function mayHaveNone({ plan, dir }: Workspace, name: string, way: Way): Promise<boolean> {
+async function mayHaveNone({ plan, dirState }: Workspace, name: string, way: Way): Promise<boolean> {
   if (way === 'invitation' || way === 'sign-in') return way === 'invitation';
   const { key = 'here' } = requireUser(plan, name);
-  return !mayBeUnrecorded({ name, key }, new Set(await currentAdoptedUsers(dir)));
+  return !mayBeUnrecorded({ name, key }, new Set(await currentAdoptedUsers(dirState)));
 }
 
 /** Selects all of the user's certificates. */

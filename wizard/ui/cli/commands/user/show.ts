@@ -23,15 +23,15 @@ import { type ListedUser, listedUsers } from './list.ts';
 import { printUser } from './user-facts.ts';
 
 export async function userShowCommand(context: Context, given: Options<'user show'>): Promise<CommandResult> {
-  const { terminal, dir } = context;
+  const { terminal, dirState } = context;
   const now = context.now();
   const workspace = await readWorkspace(context);
   const { plan } = workspace;
-  const view = await synchronizePortal(plan, dir, now);
+  const view = await synchronizePortal(plan, dirState, now);
   const users = [given.name];
   const report = await reportUsers(workspace, view.history, await observeStore(workspace, { users }), users);
   const user =
-    listedUsers(plan, report.users, await namesWithPassword(plan, dir, now))[0] ??
+    listedUsers(plan, report.users, await namesWithPassword(plan, dirState, now))[0] ??
     refuseUnknown(plan, view, given.name);
   const { name, roles } = user;
   const devices = view.devices.filter((each) => each.user === name);
