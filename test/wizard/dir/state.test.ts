@@ -1,11 +1,13 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import * as z from 'zod';
 import { readDeclaredAccess } from '../../../wizard/access/ever-declared.ts';
-import { onDisk } from '../../../wizard/dir/dir-state.ts';
-import { StateSection } from '../../../wizard/dir/state.ts';
+import { hasHadAuth, recordAuth, recordSighting } from '../../../wizard/dir/auth-state.ts';
+import { loadDirState, onDisk } from '../../../wizard/dir/dir-state.ts';
+import { StateSection, updateState } from '../../../wizard/dir/state.ts';
 import { migrateDir } from '../../../wizard/operations/migrations/dir-state.ts';
+import { defaultPlan } from '../../../wizard/plan/plan.ts';
 import { temporaryFolder } from '../../support/folders.ts';
 
 const users = new StateSection('users', z.array(z.string()));
@@ -57,6 +59,39 @@ test('concurrent updates are all kept, and so are sections of a later release', 
   await Promise.all(['ann', 'bob', 'cy'].map((name) => users.update(onDisk(dir), (names = []) => [...names, name])));
   t.deepEqual((await users.read(onDisk(dir)))?.toSorted(), ['ann', 'bob', 'cy']);
   t.like(JSON.parse(readFileSync(join(dir, 'state.json'), 'utf8')), { later: true });
+});
+
+test('a loaded state gets its own commits, and writes each of them at once', async (t) => {
+  const dir = temporaryFolder(t);
+  await users.write(onDisk(dir), ['ann']);
+  const loaded = loadDirState(onDisk(dir));
+  await users.write(loaded, ['bob']);
+  t.deepEqual(await users.read(onDisk(dir)), ['bob']);
+  rmSync(join(dir, 'state.json'));
+  t.deepEqual(await users.read(loaded), ['bob']);
+});
+
+test('an update of a loaded state keeps what another process has written since', async (t) => {
+  const dir = temporaryFolder(t);
+  const upkeep = new StateSection('upkeep', z.string());
+  const loaded = loadDirState(onDisk(dir));
+  await users.write(loaded, ['ann']);
+  await users.write(onDisk(dir), ['bob']);
+  await users.update(loaded, (names = []) => [...new Set([...names, 'ann'])]);
+  t.deepEqual(await users.read(onDisk(dir)), ['bob', 'ann']);
+  await upkeep.write(onDisk(dir), 'done');
+  await updateState(loaded, (sections) => ({ ...sections, users: [] }));
+  t.is(await upkeep.read(onDisk(dir)), 'done');
+});
+
+test('a command that has seen auth disabled does not overwrite that status has since seen it enabled', async (t) => {
+  const dir = temporaryFolder(t);
+  const plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'etcd', run: 'systemd', filesOnly: true } } as const;
+  await recordAuth(plan, onDisk(dir), false);
+  const loaded = loadDirState(onDisk(dir));
+  await recordSighting(plan, onDisk(dir));
+  await recordAuth(plan, loaded, false);
+  t.true(await hasHadAuth(plan, onDisk(dir)));
 });
 
 for (const [content, message] of [

@@ -7,7 +7,6 @@ import { listPendingFields, parseDirPlan, readAppliedPlan } from '../../../dir/p
 import { requireLocal } from '../../../members/runtime/runtimes.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
 import type { Call } from '../../../operations/steps/context.ts';
-import { runSteps } from '../../../operations/steps/steps.ts';
 import { formatFields } from '../../../plan/differences.ts';
 import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
@@ -16,6 +15,7 @@ import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { printResult } from '../result.ts';
 import { printChanges, printChangeWarnings } from './changes.ts';
+import { withSteps } from './inner-steps.ts';
 import { readPlan, readWorkspace, withEditedPlan } from './plan-file.ts';
 
 /** Applies the edits as `quorate apply` does, but leaves stopped members to `up`. Returns false if they are declined. */
@@ -59,8 +59,8 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
   // Starting some members, or an empty cluster, is a repair, and no time for other changes.
   const isRepair = (given.members ?? []).length > 0 || given.newCluster === true;
   if (pending === undefined || isRepair || !(given.yes === true || context.terminal.interactive)) return pending;
-  const code = await runSteps({ session: context, call: applyingEdits }, async () =>
-    (await applyEdits(context, given)) ? exitCodes.done : exitCodes.cancelled,
+  const code = await withSteps(context, applyingEdits, async (inner) =>
+    (await applyEdits(inner, given)) ? exitCodes.done : exitCodes.cancelled,
   );
   return code === exitCodes.done ? undefined : pending;
 }

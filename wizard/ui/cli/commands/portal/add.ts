@@ -1,11 +1,11 @@
 import { noEdit } from '../../../../dir/plan-draft.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
-import { runSteps } from '../../../../operations/steps/steps.ts';
 import type { Plan } from '../../../../plan/plan.ts';
 import { addPortal, portalEdit } from '../../../../portal/placement.ts';
 import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
+import { withSteps } from '../inner-steps.ts';
 
 /**
  * Writes the portal's files, and returns the plan. Adding the portal or changing its host edits the plan, so an
@@ -15,11 +15,11 @@ import type { Context } from '../../command.ts';
 export async function addPortalGuarded(context: Context, given: Options<'portal'>): Promise<Plan> {
   const placement = { host: given.host };
   if ((await portalEdit(await reopenWorkspace(context), placement)) === noEdit) return addPortal(context, placement);
-  const add = async (): Promise<ExitCode> => {
-    await addPortal(context, placement);
+  const add = async (inner: Context): Promise<ExitCode> => {
+    await addPortal(inner, placement);
     return exitCodes.done;
   };
   // With `hosts`, nothing is uploaded afterwards.
-  await runSteps({ session: context, call: { name: 'portal', changesDir: true, hosts: 'check' } }, add);
+  await withSteps(context, { name: 'portal', changesDir: true, hosts: 'check' }, add);
   return (await reopenWorkspace(context)).plan;
 }

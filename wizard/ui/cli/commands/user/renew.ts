@@ -4,7 +4,6 @@ import { readTextIfPresent } from '#pki';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
 import { kitFiles, kitFolder } from '../../../../dir/layout.ts';
 import { type PortalAddress, parsePortalAddress } from '../../../../operations/portal/contact.ts';
-import { runSteps } from '../../../../operations/steps/steps.ts';
 import { verifyKeyPossession } from '../../../../operations/users/approve.ts';
 import { requireUser } from '../../../../operations/users/refusals.ts';
 import { isReloadDue, runReloadCommand, saveReloadCommand } from '../../../../portal/client/reload.ts';
@@ -16,6 +15,7 @@ import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { printResult } from '../../result.ts';
 import { renewInDir } from '../cert/renew.ts';
+import { withSteps } from '../inner-steps.ts';
 import { readPlan } from '../plan-file.ts';
 
 /** Runs `quorate user renew`. The argument is a user in DIR, or the folder of a kit that came from a portal. */
@@ -51,10 +51,10 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const keyFile = join(dir, kitFiles(name).key);
   const oldKey = await readTextIfPresent(keyFile);
   // Only this form of the command changes DIR, so the catalogue can't declare it.
-  const renew = async (): Promise<ExitCode> =>
-    printResult(terminal, given, (await renewInDir(context, { names: [name], days: given.days })).result);
+  const renew = async (inner: Context): Promise<ExitCode> =>
+    printResult(terminal, given, (await renewInDir(inner, { names: [name], days: given.days })).result);
   const call = { name: 'user renew', changesDir: true, skipsRootKit: true };
-  const code = await runSteps({ session: context, call }, renew);
+  const code = await withSteps(context, call, renew);
   if (code !== exitCodes.done) return code;
   const hasNewKey = oldKey !== (await readTextIfPresent(keyFile));
   const renewed = application === undefined && !hasNewKey ? kitFiles(name).certificate : kitFolder(name);
