@@ -2,9 +2,11 @@
 
 import test, { type ExecutionContext } from 'ava';
 import { onServersWith } from '../servers/servers.ts';
+import { runDoctor } from '../support/final-checks/doctor.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import type { Ended } from '../support/quorate.ts';
 import { commandOf } from './columns.ts';
+import { describeOutcome, readColumn, writeColumn } from './outcomes.ts';
 import { accessRows, clusterRows, hostRows, type Row } from './rows.ts';
 import { adoptedCluster, clusterWithHostDown, ownCluster, type State } from './states.ts';
 
@@ -32,14 +34,25 @@ function findProblem(line: string, { code, stderr }: Ended): string | undefined 
   return code === 1 && !reportsProblems.test(line) && !/^hint: /m.test(stderr) ? 'it has no hint' : undefined;
 }
 
-async function checkCommands(t: ExecutionContext, state: State, tried: readonly Row[]): Promise<void> {
+/** The table does not depend on whether the etcd in PATH is flawed, which `doctor` reports as an error. */
+async function exitCodeOf(state: State, line: string, { code }: Ended): Promise<Ended['code']> {
+  const [name, ...options] = line.split(' ');
+  if (name !== 'doctor' || code !== 1) return code;
+  return (await runDoctor((words) => state.run(words.join(' ')), ...options)).code;
+}
+
+async function checkCommands(t: ExecutionContext, stage: string, state: State): Promise<void> {
+  const outcomes = new Map<string, string>();
   const problems: string[] = [];
   const followed = new Set<string>();
   let suggestions = 0;
-  for (const { line, given = [] } of tried) {
+  for (const { line, given = [] } of rows) {
     await state.reset();
     for (const each of given) await state.run(each);
+    const before = await state.observe();
     const result = await state.run(line);
+    const after = await state.observe();
+    outcomes.set(line, describeOutcome(await exitCodeOf(state, line, result), before, after));
     const problem = findProblem(line, result);
     if (problem !== undefined) problems.push(`${line}: ${problem}: ${result.stderr}`);
     const suggested = result.code === 0 ? undefined : suggestionOf(result);
@@ -49,26 +62,36 @@ async function checkCommands(t: ExecutionContext, state: State, tried: readonly 
     const { code, stderr } = await state.run(suggested);
     const isTooEarly =
       /^hint: .*once the members run/m.test(result.stderr) && /the cluster does not respond/.test(stderr);
-    if (code !== 0 && !isTooEarly && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
+    // For members that the user installs, the job of `recover` is to name the steps.
+    const namesSteps = suggested === 'recover' && /Quorate has not started them.*\nhint: on its host/.test(stderr);
+    if (code !== 0 && !isTooEarly && !namesSteps && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
       problems.push(`${line} suggests ${suggested}: ${stderr}`);
   }
+  if (process.env.QUORATE_UPDATE === '1') writeColumn(stage, outcomes);
+  t.deepEqual(outcomes, readColumn(stage));
   t.not(suggestions, 0);
   t.is(problems.join('\n'), '');
 }
 
-const states: Readonly<Record<string, (t: ExecutionContext) => Promise<State>>> = {
-  'only written': (t) => ownCluster(t, 'engine: included', ['apply']),
-  'written for hosts': (t) => ownCluster(t, 'engine: etcd, run: systemd, filesOnly: true', ['apply']),
-  stopped: (t) => ownCluster(t, 'engine: included', ['apply --live', 'down']),
+/** By the heading of their column in outcomes.txt. */
+const stages: Readonly<Record<string, (t: ExecutionContext) => Promise<State>>> = {
+  unwritten: (t) => ownCluster(t, { lines: [] }),
+  written: (t) => ownCluster(t, { lines: ['apply'] }),
+  'for hosts': (t) => ownCluster(t, { lines: ['apply'], isForHosts: true }),
+  unreachable: (t) => ownCluster(t, { lines: ['apply'], isForHosts: true, wasSeen: true }),
+  stopped: (t) => ownCluster(t, { lines: ['apply --live', 'down'] }),
   adopted: (t) => adoptedCluster(t, { auth: 'certificate' }),
-  "adopted without its CA's key": (t) => adoptedCluster(t, { auth: 'password', key: 'missing' }),
+  'no CA key': (t) => adoptedCluster(t, { auth: 'password', key: 'missing' }),
 };
 
-for (const [title, create] of Object.entries(states))
-  test.serial(`each command does its job, or gives one that works, on a cluster that is ${title}`, async (t) => {
-    endsBroken(t, 'the last command may have been refused halfway');
-    await checkCommands(t, await create(t), rows);
-  });
+for (const [stage, create] of Object.entries(stages))
+  test.serial(
+    `each command has its exit code and effect, and a failure suggests one that works: ${stage}`,
+    async (t) => {
+      endsBroken(t, 'the last command may have been refused halfway');
+      await checkCommands(t, stage, await create(t));
+    },
+  );
 
 onServersWith('etcd').serial('each command does its job, or says why not, while a host is down', async (t) => {
   endsBroken(t, 'a host stays down');

@@ -10,7 +10,7 @@ import type { Options } from '../catalogue/options.ts';
 import type { ConnectionOptions, Context, GlobalOptions } from '../command.ts';
 import { findPlan } from './plan-file.ts';
 
-/** Says why a member refuses connections, with the command that starts or moves it. */
+/** Says why a member can't be reached, with the command that starts or moves it. */
 async function explainConnectionError(error: Error, plan: Plan, dirState: DirState): Promise<Error> {
   const notRunning = (what: string, hint: string): WizardError =>
     new WizardError('not-running', what, { cause: error, hint });
@@ -19,7 +19,8 @@ async function explainConnectionError(error: Error, plan: Plan, dirState: DirSta
   if (fault?.command !== undefined) return notRunning(fault.why, fault.next);
   if (await isStopped(plan, dirState))
     return notRunning(`${plan.cluster.name} is not running on this machine`, upCommandLine());
-  if (connectionFailureOf(error) !== 'refused') return error;
+  const failure = connectionFailureOf(error);
+  if (failure !== 'refused' && failure !== 'no-route') return error;
   return notRunning(error.message, `${command('status')} says why, and how to start the members`);
 }
 
