@@ -27,7 +27,7 @@ function stepsOf(name: string, given: object = {}, facts: Partial<StepContext> =
 const words = (text: string): string[] => text.split(/\s+/).filter((word) => word !== '');
 
 const all = words(`
-  connections outcome root-kit pending-edits ledger lock load shared-copy outdated-copy migration record names
+  connections outcome root-kit pending-edits ledger lock target shared-copy outdated-copy migration record names
   portal killed-restart owed-restarts uploads bundles installers`);
 
 test('a change to DIR takes every step, in the order that guards access', (t) => {
@@ -76,7 +76,7 @@ test('a command that only reads takes no step of a change, even if it has a mode
 test('a command that another one runs does not ask the hosts again, whose lease that one holds', (t) => {
   t.deepEqual(
     stepsOf('user add', {}, { isChecked: true }),
-    all.filter((step) => !words(`load shared-copy outdated-copy ${ofState}`).includes(step)),
+    all.filter((step) => !words(`target shared-copy outdated-copy ${ofState}`).includes(step)),
   );
 });
 

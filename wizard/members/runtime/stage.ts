@@ -4,7 +4,7 @@ import { readRecord } from '../../dir/applied-plan.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { isRunRecorded } from '../../dir/has-run.ts';
 import type { Runtime } from './runtime.ts';
-import { findWrittenInstallers } from './written-installers.ts';
+import { hasInstallers } from './written-installers.ts';
 
 /**
  * The stage of a cluster that Quorate has never seen.
@@ -39,7 +39,7 @@ export async function readStage({
   if ((await driver.startedMembers(dirState)).length > 0 || (await isRunRecorded(dirState))) return 'started';
   if ((await readRecord(dirState)).state === 'unapplied') return 'unwritten';
   if ((await driver.foreignMembers(dirState)).length > 0) return 'adopted';
-  return (await findWrittenInstallers(dirState)).length > 0 ? 'packaged' : 'written';
+  return (await hasInstallers(dirState)) ? 'packaged' : 'written';
 }
 
 /** Whether no member can have run. Only then may a command skip what a member would have to do or to confirm. */

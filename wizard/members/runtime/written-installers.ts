@@ -11,6 +11,7 @@ import { isVersion } from '../packaging/downloads.ts';
 import type { InstallerRelease } from '../packaging/release.ts';
 import { type FileContents, readMemberTree, sha256 } from './hosts/tree.ts';
 import { writeInstallersWords } from './installer-hints.ts';
+import { hasMemberTree } from './written.ts';
 
 const optionalText = z.string().optional();
 
@@ -71,6 +72,14 @@ export async function findWrittenInstallers(dirState: DirState): Promise<readonl
     if (files.size > 0) found.push({ member, folder: dirname(path), release, isOutdated: digest !== digestOf(files) });
   }
   return found;
+}
+
+/** Whether {@link findWrittenInstallers} would find one. It reads no member's files. */
+export async function hasInstallers(dirState: DirState): Promise<boolean> {
+  const { dir } = dirState;
+  for (const [key, { member }] of Object.entries((await section.read(dirState)) ?? {}))
+    if ((await pathExists(join(dir, key))) && (await hasMemberTree(dir, member))) return true;
+  return false;
 }
 
 export interface OutdatedInstallers {

@@ -3,7 +3,7 @@
 import { readRecord } from '../../dir/applied-plan.ts';
 import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.ts';
 import { isEarly, type ObservedStage } from '../../members/runtime/stage.ts';
-import { findWrittenInstallers } from '../../members/runtime/written-installers.ts';
+import { hasInstallers } from '../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { command } from '../../util/errors/hints.ts';
 import { formatNames } from '../../util/format.ts';
@@ -21,8 +21,7 @@ export const startsFromFiles = (stage: ObservedStage): boolean => isEarly(stage)
  */
 export async function listWithdrawnAccess({ plan, dirState, now, runtime }: Workspace): Promise<readonly Change[]> {
   const applied = await readAppliedPlan(dirState);
-  const mayStart =
-    (await runtime.driver.manager(dirState)) === 'ssh' || (await findWrittenInstallers(dirState)).length > 0;
+  const mayStart = (await runtime.driver.manager(dirState)) === 'ssh' || (await hasInstallers(dirState));
   if (applied === undefined || !mayStart) return [];
   const users = findLosers(applied, plan, now());
   const names = users.length > 0 ? users : findNarrowedRoles(applied, plan).map((role) => `the role ${role}`);

@@ -31,11 +31,12 @@ async function inspectHosts(workspace: Workspace): Promise<'stopped' | 'unreacha
  * @throws {@link WizardError} `busy` if local members were started on another machine.
  */
 export async function observeStage(
-  edited: Workspace,
+  given: Workspace,
   { live, inspectsHosts = false }: StageOptions = {},
 ): Promise<ObservedStage> {
-  const { dir, dirState } = edited;
-  const workspace = openWorkspace(edited, (await readAppliedPlan(dirState)) ?? edited.plan);
+  const { dir, dirState } = given;
+  const applied = given.edited && (await readAppliedPlan(dirState));
+  const workspace = applied ? openWorkspace(given, applied) : given;
   const { driver } = workspace.runtime;
   const stage = await readStage(workspace);
   if (stage === 'unwritten') return stage;
@@ -45,7 +46,7 @@ export async function observeStage(
     // Restored data already has a member list, although no member has started on it.
     return isEarly(stage) && !(await driver.data.hasData(dir)) ? stage : 'stopped';
   }
-  if (isAnyReachable(live ?? (await observeLiveMembers(edited)))) return 'running';
+  if (isAnyReachable(live ?? (await observeLiveMembers(given)))) return 'running';
   if (isEarly(stage)) return stage;
   // Nothing can hide an adopted member on this machine.
   if (driver.kind === 'local') return 'stopped';

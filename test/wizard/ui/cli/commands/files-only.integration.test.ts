@@ -135,7 +135,7 @@ requires('etcd').test(
 
 test('a member needs a restart if it started while DIR had other settings, also after an edit is undone', async (t) => {
   const { dir, run } = await filesFor(t, 'etcd');
-  t.like(await run('apply', '--set', 'MemoryMax=1G', '--yes'), { code: 2 });
+  t.like(await run('apply', '--set', 'MemoryMax=1G', '--yes'), { code: 0 });
   const noonOf = (day: number): number => Date.now() / 1000 + (day + 0.5) * 86_400;
   const needsRestart = (startDay: number): Promise<boolean> =>
     hasStartedBeforeChange(onDisk(dir), 'm1', noonOf(startDay));
@@ -145,7 +145,7 @@ test('a member needs a restart if it started while DIR had other settings, also 
     [3, '4G', [true, false, true, false]],
     [4, '2G', [true, true, true, true, false]],
   ] as const) {
-    t.like(await runHere(['--dir', dir, 'apply', '--set', `MemoryMax=${value}`, '--yes'], day), { code: 2 });
+    t.like(await runHere(['--dir', dir, 'apply', '--set', `MemoryMax=${value}`, '--yes'], day), { code: 0 });
     t.deepEqual(await Promise.all([...expected.keys()].map(needsRestart)), expected, `day ${day}`);
   }
 });
