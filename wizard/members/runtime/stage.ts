@@ -3,8 +3,8 @@
 import { readRecord } from '../../dir/applied-plan.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { isRunRecorded } from '../../dir/has-run.ts';
+import { hasInstallers } from '../../dir/installers.ts';
 import type { Runtime } from './runtime.ts';
-import { hasInstallers } from './written-installers.ts';
 
 /**
  * The stage of a cluster that Quorate has never seen.

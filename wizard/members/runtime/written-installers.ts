@@ -1,29 +1,15 @@
 // Records the installers that were written into DIR, so that commands can tell when a change has outdated them.
 
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import * as z from 'zod';
 import { pathExists } from '#pki';
 import type { DirState } from '../../dir/dir-state.ts';
-import { StateSection } from '../../dir/state.ts';
+import { installersSection } from '../../dir/installers.ts';
 import { formatNames } from '../../util/format.ts';
 import { relativeToCwd } from '../../util/paths.ts';
 import { isVersion } from '../packaging/downloads.ts';
 import type { InstallerRelease } from '../packaging/release.ts';
 import { type FileContents, readMemberTree, sha256 } from './hosts/tree.ts';
 import { writeInstallersWords } from './installer-hints.ts';
-import { hasMemberTree } from './written.ts';
-
-const optionalText = z.string().optional();
-
-const recordSchema = z.object({
-  member: z.string(),
-  /** A digest of the member's files that the installer contains. */
-  digest: z.string(),
-  release: z.object({ etcd: optionalText, program: optionalText, node: optionalText, architecture: optionalText }),
-});
-
-/** The records, by the installer's path relative to DIR. */
-const section = new StateSection('installers', z.record(z.string(), recordSchema));
 
 export interface WrittenInstaller {
   readonly member: string;
@@ -58,28 +44,20 @@ export async function recordInstaller(
     architecture,
   };
   const record = { member, digest: digestOf(await readMemberTree(dir, member)), release };
-  await section.update(dirState, (known) => ({ ...known, [key]: record }));
+  await installersSection.update(dirState, (known) => ({ ...known, [key]: record }));
 }
 
 /** Lists the installers in DIR that still exist, without those of removed members. */
 export async function findWrittenInstallers(dirState: DirState): Promise<readonly WrittenInstaller[]> {
   const { dir } = dirState;
   const found: WrittenInstaller[] = [];
-  for (const [key, { member, digest, release }] of Object.entries((await section.read(dirState)) ?? {})) {
+  for (const [key, { member, digest, release }] of Object.entries((await installersSection.read(dirState)) ?? {})) {
     const path = join(dir, key);
     if (!(await pathExists(path))) continue;
     const files = await readMemberTree(dir, member);
     if (files.size > 0) found.push({ member, folder: dirname(path), release, isOutdated: digest !== digestOf(files) });
   }
   return found;
-}
-
-/** Whether {@link findWrittenInstallers} would find one. It reads no member's files. */
-export async function hasInstallers(dirState: DirState): Promise<boolean> {
-  const { dir } = dirState;
-  for (const [key, { member }] of Object.entries((await section.read(dirState)) ?? {}))
-    if ((await pathExists(join(dir, key))) && (await hasMemberTree(dir, member))) return true;
-  return false;
 }
 
 export interface OutdatedInstallers {

@@ -1,9 +1,9 @@
 // A cluster that is new or stopped gets the plan from its files, so a script's apply only writes those.
 
 import { readRecord } from '../../dir/applied-plan.ts';
+import { hasInstallers } from '../../dir/installers.ts';
 import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.ts';
 import { isEarly, type ObservedStage } from '../../members/runtime/stage.ts';
-import { hasInstallers } from '../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { command } from '../../util/errors/hints.ts';
 import { formatNames } from '../../util/format.ts';
