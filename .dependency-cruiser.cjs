@@ -91,7 +91,7 @@ const layersByFolder = {
     ['kubernetes', 'local'],
     ['users'],
     ['change-plan'],
-    ['plan-files'],
+    ['dir-files'],
     ['credentials'],
     ['portal'],
     ['deploy'],
@@ -166,7 +166,7 @@ module.exports = {
       from: {
         path: '^wizard/',
         pathNot:
-          '^wizard/(members/runtime/|operations/local/|(ui/cli/commands|operations/apply)/(up|down)\\.ts$|operations/apply/member-phase/local\\.ts$)',
+          '^wizard/(members/runtime/|operations/local/|(ui/cli/commands|operations/apply)/(up|down)\\.ts$|operations/apply/members/local\\.ts$)',
       },
       to: matching('^wizard/members/runtime/local/'),
     },

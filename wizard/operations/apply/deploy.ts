@@ -28,12 +28,12 @@ import { deployWithTakeover } from '../takeover/takeover.ts';
 import { checkEdits } from './apply.ts';
 import type { AuthOptions, BootstrapResult } from './auth-review.ts';
 import { startAuthReview } from './auth-review.ts';
-import { leavesEdits } from './idle.ts';
-import type { CheckOptions } from './member-phase/check-first.ts';
-import { checkHostsFirst } from './member-phase/check-first.ts';
-import { hostMembers } from './member-phase/hosts.ts';
-import type { ApplyPart } from './phases.ts';
-import { applyPlan } from './phases.ts';
+import type { CheckOptions } from './members/check-first.ts';
+import { checkHostsFirst } from './members/check-first.ts';
+import { hostMembers } from './members/hosts.ts';
+import { leavesEdits } from './phases/next-start.ts';
+import type { ApplyPart } from './sequence.ts';
+import { runPhases } from './sequence.ts';
 
 export interface DeployPlanOptions extends CheckOptions {
   readonly auth: AuthOptions;
@@ -68,7 +68,7 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
   if (options.dryRun === true) return workspace;
   if (revoke.length > 0) await options.reviewRevocations(revoke);
   const endsWithFiles = !(await leavesEdits(workspace));
-  const written = (await applyPlan(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
+  const written = (await runPhases(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
   // If only outdated generated files kept DIR from getting a record, they match now.
   await restoreRecord(written);
   return written;
@@ -97,7 +97,7 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
   if (preview !== undefined) await options.confirmPreview?.(preview);
   const review = startAuthReview(before, options.auth);
   let deployed: readonly string[] = [];
-  const { workspace, access, hasMembers, incomplete } = await applyPlan(before, {
+  const { workspace, access, hasMembers, incomplete } = await runPhases(before, {
     parts: partsOf(options),
     revoke,
     members: {

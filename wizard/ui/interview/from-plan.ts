@@ -9,7 +9,7 @@ import { planFile } from '../../dir/layout.ts';
 import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { printPendingAccess } from '../../operations/credentials/pending-access.ts';
-import { createsAuthority } from '../../operations/plan-files.ts';
+import { createsAuthority } from '../../operations/dir-files.ts';
 import { listEditedFields } from '../../plan/differences.ts';
 import { type ParsedPlan, parsePlanText } from '../../plan/parse.ts';
 import { defaultPlan, type Plan } from '../../plan/plan.ts';

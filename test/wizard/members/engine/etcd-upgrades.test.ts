@@ -9,7 +9,7 @@ import {
 import { withPreparations } from '../../../../wizard/members/rollout/preparation.ts';
 import type { ChangeScope, MinorChange, RolloutStep } from '../../../../wizard/members/runtime/driver.ts';
 import { finalError } from '../../../../wizard/members/runtime/log-patterns.ts';
-import { listManualPreparations } from '../../../../wizard/operations/apply/member-phase/running-version.ts';
+import { listManualPreparations } from '../../../../wizard/operations/apply/members/running-version.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 
 /** A log entry of the v2 API, and the versions that panic at it. */

@@ -1,5 +1,5 @@
 import test from 'ava';
-import { releaseChange } from '../../../../wizard/operations/apply/member-phase/host-differences.ts';
+import { releaseChange } from '../../../../wizard/operations/apply/members/host-differences.ts';
 import type { LiveMembers } from '../../../../wizard/operations/member-state/live.ts';
 
 const live: LiveMembers = { serving: [], list: undefined };

@@ -6,7 +6,7 @@ import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { withPendingEdits } from '../../../../wizard/dir/plan-store.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { reopenWorkspace } from '../../../../wizard/members/workspace.ts';
-import { applyChanges, planApply } from '../../../../wizard/operations/apply/apply.ts';
+import { applyChanges, listApplicableChanges } from '../../../../wizard/operations/apply/apply.ts';
 import { type LiveMembers, rejectSplitCluster } from '../../../../wizard/operations/member-state/live.ts';
 import { Downloads } from '../../../../wizard/util/cached.ts';
 import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
@@ -64,7 +64,7 @@ withEtcdctl.test('apply fails if the cluster differs again when it is compared a
     report: { ...silentReporter, progress },
   };
   const workspace = await reopenWorkspace(await withPendingEdits(session));
-  await t.throwsAsync(applyChanges(workspace, await planApply(workspace)), {
+  await t.throwsAsync(applyChanges(workspace, await listApplicableChanges(workspace)), {
     code: 'unverified',
     message: 'these changes have not taken effect: user app',
   });

@@ -32,7 +32,7 @@ import {
 import { detectExternalManager } from '../../../operations/adopt/owner.ts';
 import { refreshAdoptedMembers, requireOneCluster } from '../../../operations/adopt/refresh.ts';
 import { withTemporaryClient } from '../../../operations/adopt/temporary-client.ts';
-import { applyPlanFiles } from '../../../operations/plan-files.ts';
+import { updateDirFiles } from '../../../operations/dir-files.ts';
 import { parsePlanText } from '../../../plan/parse.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { usersOf } from '../../../plan/plan.ts';
@@ -220,7 +220,7 @@ async function importAndApply(
   const caFile = given.caKey ?? given.cacert;
   if (caFile !== undefined) for (const line of await importCaHistory(context, plan, caFile)) terminal.say(line);
   if (ca === undefined) return;
-  const steps = await applyPlanFiles(await reopenWorkspace(context));
+  const steps = await updateDirFiles(await reopenWorkspace(context));
   const written = new Set(steps.map(({ artifact }) => artifact.path));
   const withKits = usersOf(plan)
     .map(({ name }) => name)

@@ -11,14 +11,14 @@ import { canStartMembers } from '../../../members/runtime/runtime.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
 import type { ApplyOptions } from '../../../operations/apply/apply.ts';
-import { applyChanges, planApply } from '../../../operations/apply/apply.ts';
-import type { PlannedApply } from '../../../operations/apply/changes.ts';
+import { applyChanges, listApplicableChanges } from '../../../operations/apply/apply.ts';
+import type { ChangeSet } from '../../../operations/apply/changes.ts';
 import { watchAccess } from '../../../operations/credentials/observe.ts';
 import { verifyAllRevocations } from '../../../operations/credentials/verify.ts';
+import { createsAuthority } from '../../../operations/dir-files.ts';
 import type { Change } from '../../../operations/edits/change.ts';
 import { isAutomatic, summarizeChanges } from '../../../operations/edits/change.ts';
 import { isTrustWithdrawal } from '../../../operations/edits/trust.ts';
-import { createsAuthority } from '../../../operations/plan-files.ts';
 import { warnOfAlarms } from '../../../operations/start/alarms.ts';
 import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
@@ -57,7 +57,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))
     terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
-  const planned = await planApply(workspace, options);
+  const planned = await listApplicableChanges(workspace, options);
   if (planned.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');
   const ofMembers = planned.changes.filter((change) => change.kind === 'member' && isAutomatic(change));
   if (given.restart === false && ofMembers.length > 0)
@@ -79,7 +79,7 @@ async function reviewChanges(
   context: Context,
   given: Options<'apply'>,
   workspace: Workspace,
-  planned: PlannedApply,
+  planned: ChangeSet,
 ): Promise<void> {
   const { terminal } = context;
   const { changes, unknown, isIdle } = planned;
@@ -118,7 +118,7 @@ export const confirmChanges = (changes: readonly Change[]): Promise<boolean> =>
 export async function applyAndReport(
   context: Context,
   workspace: Workspace,
-  planned: PlannedApply,
+  planned: ChangeSet,
   options: ApplyOptions,
 ): Promise<CommandResult> {
   const { terminal, dir } = context;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Verification } from '../../../access/probes/verification.ts';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
 import { kitFiles, kitsFolder } from '../../../dir/layout.ts';
-import type { PlannedApply } from '../../../operations/apply/changes.ts';
+import type { ChangeSet } from '../../../operations/apply/changes.ts';
 import type { Change } from '../../../operations/edits/change.ts';
 import { isAutomatic } from '../../../operations/edits/change.ts';
 import { isAnyReachable } from '../../../operations/member-state/live.ts';
@@ -20,7 +20,7 @@ const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-
 /** The maximum width of the subject column, so that one long subject does not widen every line. */
 const maxSubjectWidth = 32;
 
-function describeState({ cluster, members }: Plan, { live, added, changes, isIdle }: PlannedApply): string {
+function describeState({ cluster, members }: Plan, { live, added, changes, isIdle }: ChangeSet): string {
   if (isIdle) return `${cluster.name} (not running)`;
   const { serving, list } = live;
   if (!isAnyReachable(live)) return `${cluster.name} (no member responds)`;
@@ -38,7 +38,7 @@ function describeState({ cluster, members }: Plan, { live, added, changes, isIdl
 export function printChanges(
   terminal: Terminal,
   plan: Plan,
-  planned: PlannedApply,
+  planned: ChangeSet,
   print = (line: string): void => terminal.finding(line),
 ): void {
   const { changes } = planned;

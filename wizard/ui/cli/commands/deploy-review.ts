@@ -3,7 +3,7 @@
 import { deferredLines, rolloutLines } from '../../../members/rollout/describe.ts';
 import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
 import { runsOnThisMachine } from '../../../members/runtime/ssh/this-machine.ts';
-import type { CheckOptions, RolloutPreview } from '../../../operations/apply/member-phase/check-first.ts';
+import type { CheckOptions, RolloutPreview } from '../../../operations/apply/members/check-first.ts';
 import { describeDowngrades } from '../../../operations/deploy/deploy.ts';
 import { formatFields } from '../../../plan/differences.ts';
 import type { Member } from '../../../plan/plan.ts';

@@ -10,7 +10,7 @@ import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
 import type { DeployPlanOptions } from '../../../operations/apply/deploy.ts';
 import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.ts';
-import { findOutdatedMembers } from '../../../operations/apply/member-phase/check-first.ts';
+import { findOutdatedMembers } from '../../../operations/apply/members/check-first.ts';
 import {
   fetchInstallerReleases,
   removeFromHosts,

@@ -22,10 +22,10 @@ import { readPlan, readWorkspace, withEditedPlan } from './plan-file.ts';
 async function applyEdits(context: Context, given: Options<'up'>): Promise<boolean> {
   const { terminal } = context;
   const { applyAndReport, confirmChanges } = await import('./apply.ts');
-  const { planApply } = await import('../../../operations/apply/apply.ts');
+  const { listApplicableChanges } = await import('../../../operations/apply/apply.ts');
   const workspace = await readWorkspace(await withEditedPlan(context));
   requireLocal(workspace.plan);
-  const planned = await planApply(workspace, { starts: false });
+  const planned = await listApplicableChanges(workspace, { starts: false });
   const asks = given.yes !== true;
   if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
   printChangeWarnings(terminal, planned.changes);
@@ -67,7 +67,7 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
 
 /** Whether the plan file takes away access. One that can't be read may do so. */
 async function mayWithdrawAccess({ dirState, now }: Context): Promise<boolean> {
-  const { withdrawsAccess } = await import('../../../operations/apply/withdrawals.ts');
+  const { withdrawsAccess } = await import('../../../operations/apply/phases/withdrawals.ts');
   const applied = await readAppliedPlan(dirState);
   const edited = await textOf(dirState.planFile)
     .then((text) => parseDirPlan(dirState, text))

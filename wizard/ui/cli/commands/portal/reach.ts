@@ -16,15 +16,15 @@ import { printResult } from '../../result.ts';
  * pending, `apply` lists them and asks.
  */
 async function listenAt(context: Context, listen: string): Promise<void> {
-  const { applyChanges, planApply } = await import('../../../../operations/apply/apply.ts');
+  const { applyChanges, listApplicableChanges } = await import('../../../../operations/apply/apply.ts');
   const { readApplyTarget } = await import('../apply-edits.ts');
-  const { changes } = await planApply(await reopenWorkspace(await withPendingEdits(context)));
+  const { changes } = await listApplicableChanges(await reopenWorkspace(await withPendingEdits(context)));
   if (changes.some(({ kind }) => kind !== 'portal')) {
     await printResult(context.terminal, {}, await (await import('../apply.ts')).applyCommand(context, { listen }));
     return;
   }
   const { workspace, savedText } = await readApplyTarget(context, { listen });
-  await applyChanges(workspace, await planApply(workspace), { savedText });
+  await applyChanges(workspace, await listApplicableChanges(workspace), { savedText });
   context.terminal.done(`the members and the portal listen at ${listen}`);
 }
 

@@ -1,7 +1,7 @@
 // The edits of the plan that only a restore puts into effect.
 
 import { withUsableEdits } from '../../../../dir/plan-store.ts';
-import { wantedEtcdVersion } from '../../../../operations/apply/member-phase/running-version.ts';
+import { wantedEtcdVersion } from '../../../../operations/apply/members/running-version.ts';
 import type { Plan } from '../../../../plan/plan.ts';
 import type { Context } from '../../command.ts';
 import { readPlan } from '../plan-file.ts';

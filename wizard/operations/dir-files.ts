@@ -69,7 +69,7 @@ async function migratePortalKeys(plan: Plan, dir: string): Promise<void> {
  * `revoke` names them.
  * @returns The steps that were taken.
  */
-export async function applyPlanFiles(
+export async function updateDirFiles(
   before: Workspace,
   { revoke, beforeMoves, ...options }: FileOptions = {},
 ): Promise<readonly ApplyStep[]> {

@@ -1,29 +1,29 @@
 // The portal phase of an apply.
 
 import { join } from 'node:path';
-import { signInDigest } from '../../access/records/exchange.ts';
-import { findExistingPortalFolder } from '../../access/records/existing-portal.ts';
-import { askPortal, isPortalRunning } from '../../access/records/synchronize.ts';
-import { readPortalFile } from '../../artifacts/portal.ts';
-import { portalFolder } from '../../dir/layout.ts';
-import { installerHint } from '../../members/runtime/installer-hints.ts';
-import { resolveHost } from '../../members/runtime/ssh/survey.ts';
-import { isOwnHost } from '../../members/runtime/ssh/this-machine.ts';
-import type { Workspace } from '../../members/workspace.ts';
-import type { PortalSettings } from '../../plan/plan.ts';
-import { portalUrl } from '../../plan/plan.ts';
-import type { Change } from '../edits/change.ts';
-import { automaticChange, manualChange } from '../edits/change.ts';
+import { signInDigest } from '../../../access/records/exchange.ts';
+import { findExistingPortalFolder } from '../../../access/records/existing-portal.ts';
+import { askPortal, isPortalRunning } from '../../../access/records/synchronize.ts';
+import { readPortalFile } from '../../../artifacts/portal.ts';
+import { portalFolder } from '../../../dir/layout.ts';
+import { installerHint } from '../../../members/runtime/installer-hints.ts';
+import { resolveHost } from '../../../members/runtime/ssh/survey.ts';
+import { isOwnHost } from '../../../members/runtime/ssh/this-machine.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import type { PortalSettings } from '../../../plan/plan.ts';
+import { portalUrl } from '../../../plan/plan.ts';
+import type { Change } from '../../edits/change.ts';
+import { automaticChange, manualChange } from '../../edits/change.ts';
 import {
   hadBackgroundPortal,
   isBackgroundPortalAlive,
   startBackgroundPortal,
   stopBackgroundPortal,
-} from '../portal/background.ts';
-import { portalPlacementAdvice } from '../portal/placement.ts';
-import { startPortalOnHost } from '../portal/start.ts';
-import { readPortalTarget, stillReaches } from '../portal/stranded-kits.ts';
-import { listAdmissionChanges } from './access-changes.ts';
+} from '../../portal/background.ts';
+import { portalPlacementAdvice } from '../../portal/placement.ts';
+import { startPortalOnHost } from '../../portal/start.ts';
+import { readPortalTarget, stillReaches } from '../../portal/stranded-kits.ts';
+import { listAdmissionChanges } from '../access-changes.ts';
 
 /** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
 async function controlsPortal(

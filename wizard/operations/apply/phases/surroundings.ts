@@ -1,17 +1,17 @@
 // The "surroundings" phase of an apply covers what the plan configures outside the cluster: the Kubernetes API server's
 // files, the upkeep timer and the administrators' copy of DIR.
 
-import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../dir/control-plane.ts';
-import { lastDirCopySection } from '../../members/packaging/dir-contents.ts';
-import type { Workspace } from '../../members/workspace.ts';
-import { backupSettings } from '../../plan/plan.ts';
-import { command } from '../../util/errors/hints.ts';
-import { pluralize } from '../../util/format.ts';
-import type { Change } from '../edits/change.ts';
-import { automaticChange, manualChange } from '../edits/change.ts';
-import { uploadToControlPlane } from '../kubernetes/bundles.ts';
-import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../timer/timer.ts';
-import type { ListOptions } from './member-phase/phase.ts';
+import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../../dir/control-plane.ts';
+import { lastDirCopySection } from '../../../members/packaging/dir-contents.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { backupSettings } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { pluralize } from '../../../util/format.ts';
+import type { Change } from '../../edits/change.ts';
+import { automaticChange, manualChange } from '../../edits/change.ts';
+import { uploadToControlPlane } from '../../kubernetes/bundles.ts';
+import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../../timer/timer.ts';
+import type { ListOptions } from '../members/updater.ts';
 
 async function listControlPlaneChanges({ plan, dir, dirState }: Workspace): Promise<Change[]> {
   if (plan.controlPlane === undefined) return [];

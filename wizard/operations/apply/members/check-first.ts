@@ -6,7 +6,7 @@ import type { Member } from '../../../plan/plan.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import type { DeployOptions } from '../../deploy/deploy.ts';
 import { deployWithTakeover } from '../../takeover/takeover.ts';
-import { stepsOfMember } from './phase.ts';
+import { stepsOfMember } from './updater.ts';
 
 export interface RolloutPreview {
   readonly rollout: PlannedRollout;

@@ -21,9 +21,9 @@ import { deployWithTakeover } from '../../takeover/takeover.ts';
 import { findWorkByHand, type WorkByHand } from './by-hand.ts';
 import { checkHostsFirst, unrenderedFiles } from './check-first.ts';
 import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.ts';
-import type { ChangeList, ListOptions, MemberPhase } from './phase.ts';
-import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './phase.ts';
 import { compareEtcdVersion } from './running-version.ts';
+import type { ChangeList, ListOptions, MemberUpdater } from './updater.ts';
+import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './updater.ts';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
   ...new Set(steps.filter((step) => step.kind === kind).map(({ member }) => member)),
@@ -161,7 +161,7 @@ async function previewRollout(
   return { changes, unknown: rollout.facts.flatMap(({ failure }) => failure ?? []) };
 }
 
-export const hostMembers: MemberPhase = {
+export const hostMembers: MemberUpdater = {
   async list(workspace, observed) {
     const { live, added, steps, depth } = observed;
     const { plan, dirState, runtime } = workspace;

@@ -1,15 +1,15 @@
 // A cluster that is new or stopped gets the plan from its files, so a script's apply only writes those.
 
-import { readRecord } from '../../dir/applied-plan.ts';
-import { hasInstallers } from '../../dir/installers.ts';
-import { listPendingFields, readAppliedPlan } from '../../dir/plan-store.ts';
-import { isEarly, type ObservedStage } from '../../members/runtime/stage.ts';
-import type { Workspace } from '../../members/workspace.ts';
-import { command } from '../../util/errors/hints.ts';
-import { formatNames } from '../../util/format.ts';
-import type { Change } from '../edits/change.ts';
-import { manualChange } from '../edits/change.ts';
-import { observeStage } from '../member-state/stage.ts';
+import { readRecord } from '../../../dir/applied-plan.ts';
+import { hasInstallers } from '../../../dir/installers.ts';
+import { listPendingFields, readAppliedPlan } from '../../../dir/plan-store.ts';
+import { isEarly, type ObservedStage } from '../../../members/runtime/stage.ts';
+import type { Workspace } from '../../../members/workspace.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { formatNames } from '../../../util/format.ts';
+import type { Change } from '../../edits/change.ts';
+import { manualChange } from '../../edits/change.ts';
+import { observeStage } from '../../member-state/stage.ts';
 import { findLosers, findNarrowedRoles } from './withdrawals.ts';
 
 /** Whether a cluster at this stage gets the plan from its files. An unreachable one may be running without them. */

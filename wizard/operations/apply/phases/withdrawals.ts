@@ -2,22 +2,26 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { ClusterError } from '#cluster';
-import { bootstrapUsersAndRoles } from '../../access/bootstrap.ts';
-import { byName } from '../../access/desired/facts.ts';
-import { effectiveRolePermissions, effectiveUserPermissions, toUsersAndRoles } from '../../access/users-and-roles.ts';
-import { readRecord } from '../../dir/applied-plan.ts';
-import { parseOwnPlan, readAppliedPlan } from '../../dir/plan-store.ts';
-import { recordApplied } from '../../dir/record-write.ts';
-import { withRootClient } from '../../members/client/client.ts';
-import { coversPermissions, intersectPermissions } from '../../members/client/permissions.ts';
-import { openWorkspace, type Workspace } from '../../members/workspace.ts';
-import type { Plan, User } from '../../plan/plan.ts';
-import { endsBefore, grantExpiry } from '../../plan/until.ts';
-import { replaceAt, withValue } from '../../plan/yaml-edit.ts';
-import { readYamlValue } from '../../plan/yaml-text.ts';
-import { WizardError } from '../../util/errors/errors.ts';
-import { valueAt } from '../../util/input.ts';
-import { observeLiveMembers, withReachableMembers } from '../member-state/live.ts';
+import { bootstrapUsersAndRoles } from '../../../access/bootstrap.ts';
+import { byName } from '../../../access/desired/facts.ts';
+import {
+  effectiveRolePermissions,
+  effectiveUserPermissions,
+  toUsersAndRoles,
+} from '../../../access/users-and-roles.ts';
+import { readRecord } from '../../../dir/applied-plan.ts';
+import { parseOwnPlan, readAppliedPlan } from '../../../dir/plan-store.ts';
+import { recordApplied } from '../../../dir/record-write.ts';
+import { withRootClient } from '../../../members/client/client.ts';
+import { coversPermissions, intersectPermissions } from '../../../members/client/permissions.ts';
+import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
+import type { Plan, User } from '../../../plan/plan.ts';
+import { endsBefore, grantExpiry } from '../../../plan/until.ts';
+import { replaceAt, withValue } from '../../../plan/yaml-edit.ts';
+import { readYamlValue } from '../../../plan/yaml-text.ts';
+import { WizardError } from '../../../util/errors/errors.ts';
+import { valueAt } from '../../../util/input.ts';
+import { observeLiveMembers, withReachableMembers } from '../../member-state/live.ts';
 
 /** Returns the users who may do less, or for a shorter time, with the second plan. */
 export function findLosers(applied: Plan, plan: Plan, now: Date): readonly string[] {

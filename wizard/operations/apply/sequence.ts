@@ -25,16 +25,16 @@ import { command } from '../../util/errors/hints.ts';
 import { leaveStep } from '../../util/errors/work.ts';
 import { formatNames } from '../../util/format.ts';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.ts';
-import type { FileOptions } from '../plan-files.ts';
-import { applyPlanFiles } from '../plan-files.ts';
-import type { AccessOptions, AccessResult } from './access.ts';
-import { applyAccessPhase } from './access.ts';
-import { applySurroundingsPhase } from './integrations.ts';
-import { manualMembers } from './member-phase/manual.ts';
-import type { MemberOptions, MemberPhase } from './member-phase/phase.ts';
-import { applyPortalPhase } from './portal.ts';
+import type { FileOptions } from '../dir-files.ts';
+import { updateDirFiles } from '../dir-files.ts';
+import { manualMembers } from './members/manual.ts';
+import type { MemberOptions, MemberUpdater } from './members/updater.ts';
+import type { AccessOptions, AccessResult } from './phases/access.ts';
+import { applyAccessPhase } from './phases/access.ts';
+import { applyPortalPhase } from './phases/portal.ts';
+import { applySurroundingsPhase } from './phases/surroundings.ts';
+import { withdrawFirst } from './phases/withdrawals.ts';
 import { checkFirstKits, checkReturningUsers } from './returning-users.ts';
-import { withdrawFirst } from './withdrawals.ts';
 
 /** `kits` is the part of `files` that users and roles need. */
 export type ApplyPart = 'withdrawals' | 'files' | 'kits' | 'members' | 'access' | 'portal' | 'surroundings';
@@ -49,7 +49,7 @@ export interface ApplyRequest extends Pick<FileOptions, 'passwords' | 'dropsRoot
   readonly beforeWriting?: (() => Promise<void>) | undefined;
   /** Set if the caller reports damaged kits itself. Otherwise each is a step that is left. */
   readonly listsDamagedKits?: boolean;
-  readonly members?: MemberOptions & { readonly phase: MemberPhase };
+  readonly members?: MemberOptions & { readonly phase: MemberUpdater };
   readonly access?: AccessOptions;
 }
 
@@ -113,7 +113,7 @@ const writeFiles: Phase = async ({ workspace, hasWithdrawn }, request) => {
   const { dirState, runtime } = workspace;
   const files = allFiles(workspace, request);
   if (beforeWriting !== undefined && !hasWithdrawn) await checkArtifacts(workspace, files).then(beforeWriting);
-  const steps = await applyPlanFiles(workspace, { ...files, dropsRoots });
+  const steps = await updateDirFiles(workspace, { ...files, dropsRoots });
   // The command ends by storing a copy of DIR for these administrators, even if it fails.
   await recordApplied(workspace, [['admins']]);
   // For members that the user installs, writing the files is all that Quorate can do.
@@ -128,7 +128,7 @@ const writeKits: Phase = async ({ workspace, hasWithdrawn }, request) => {
   const applied = await readAppliedPlan(dirState);
   if (revoke.length === 0 && !hasWithdrawn && isDeepStrictEqual(applied?.access, plan.access)) return undefined;
   await checkReturningUsers(workspace);
-  const steps = await applyPlanFiles(workspace, kitFiles(workspace, request));
+  const steps = await updateDirFiles(workspace, kitFiles(workspace, request));
   for (const name of revoke) await moveToRetired(dir, kitFolder(name), workspace.now());
   return { steps };
 };
@@ -188,7 +188,7 @@ const mayRecordAll = async (dirState: DirState, { parts }: ApplyRequest): Promis
  * take effect even then. The caller must hold DIR's lock, and have checked the plan.
  * @throws The error of a phase. If some members could not be updated, their error replaces it, as the probable cause.
  */
-export async function applyPlan(workspace: Workspace, request: ApplyRequest): Promise<ApplyProgress> {
+export async function runPhases(workspace: Workspace, request: ApplyRequest): Promise<ApplyProgress> {
   if (request.access?.level === 'update') await checkFirstKits(workspace);
   if (request.parts.includes('files')) await checkNewCluster(workspace);
   let progress: ApplyProgress = { workspace, steps: [], hasMembers: false };

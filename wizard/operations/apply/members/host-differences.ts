@@ -7,7 +7,7 @@ import { formatNames } from '../../../util/format.ts';
 import { groupsOf } from '../../../util/groups.ts';
 import { automaticChange, type Change } from '../../edits/change.ts';
 import type { LiveMembers } from '../../member-state/live.ts';
-import { describeRestarts } from './phase.ts';
+import { describeRestarts } from './updater.ts';
 
 /** One difference on one member's host. Members whose differences are otherwise equal share a line of the list. */
 interface Difference {

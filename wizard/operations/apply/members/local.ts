@@ -18,6 +18,7 @@ import { peerHostOf } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
+import { updateDirFiles } from '../../dir-files.ts';
 import type { Change } from '../../edits/change.ts';
 import { automaticChange, manualChange, refusedChange } from '../../edits/change.ts';
 import { startCluster } from '../../local/start.ts';
@@ -25,11 +26,10 @@ import { withoutMembers } from '../../member-state/added.ts';
 import { describeChangedSettings } from '../../member-state/changed-settings.ts';
 import type { LiveMembers } from '../../member-state/live.ts';
 import { compareMemberVersions } from '../../member-state/versions.ts';
-import { applyPlanFiles } from '../../plan-files.ts';
 import { prepareAddedMembers } from '../../start/join.ts';
 import { exceptedMembers, withMovesAhead } from '../moves.ts';
-import type { MemberPhase } from './phase.ts';
-import { changeOfMembers, describeRestarts, joinChange, listPreparations, listVersionChanges } from './phase.ts';
+import type { MemberUpdater } from './updater.ts';
+import { changeOfMembers, describeRestarts, joinChange, listPreparations, listVersionChanges } from './updater.ts';
 
 async function refuseLostPeers({ plan, dirState }: Workspace): Promise<void> {
   for (const member of plan.members) {
@@ -100,7 +100,7 @@ const needsRestart = (host: HostState | undefined): boolean =>
 const beforeMoves = async (plan: Plan, dirState: DirState): Promise<Plan> =>
   withMovesAhead(plan, await planWithCurrentAddresses(plan, dirState));
 
-export const localMembers: MemberPhase = {
+export const localMembers: MemberUpdater = {
   async list(workspace, { live, added, depth, allowsDowngrade = false }) {
     if (depth === 'full') {
       await refuseLostPeers(workspace);
@@ -151,7 +151,7 @@ export const localMembers: MemberPhase = {
     if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);
     if (faults.length + pending.length === 0) {
       // Once the members have moved, their certificates no longer need the former addresses.
-      if (keepsOldNames) await applyPlanFiles(workspace);
+      if (keepsOldNames) await updateDirFiles(workspace);
       return undefined;
     }
     const lines = [

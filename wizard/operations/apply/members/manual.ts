@@ -26,10 +26,10 @@ import { describeImpairment, type LiveMembers } from '../../member-state/live.ts
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.ts';
 import { observeStage } from '../../member-state/stage.ts';
 import { compareMemberVersions } from '../../member-state/versions.ts';
-import type { MemberObservation, MemberPhase } from './phase.ts';
-import { stepsOfMember } from './phase.ts';
 import { compareRunningSettings, type RunningSettings } from './running-settings.ts';
 import { compareRunningVersion, listManualPreparations } from './running-version.ts';
+import type { MemberObservation, MemberUpdater } from './updater.ts';
+import { stepsOfMember } from './updater.ts';
 
 const isForeign = async ({ dirState, runtime }: Workspace, { name }: Member): Promise<boolean> =>
   (await runtime.driver.foreignMembers(dirState)).includes(name);
@@ -172,7 +172,7 @@ async function findTasks(workspace: Workspace, member: Member, observed: MemberO
   return { ...tasks, changes: [upgrade, ...tasks.changes] };
 }
 
-export const manualMembers: MemberPhase = {
+export const manualMembers: MemberUpdater = {
   async list(workspace, observed) {
     // A member joins with the member list in its files. That list has to match the cluster's, so it can have only one
     // new member.

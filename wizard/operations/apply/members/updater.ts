@@ -53,7 +53,7 @@ export interface MemberOptions extends Partial<DeployOptions> {
   readonly onDeployed?: (deployment: Deployment) => void;
 }
 
-export interface MemberPhase {
+export interface MemberUpdater {
   /** Lists the changes that the members need, without making any. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
   /** Runs the checks that `list` has left out, before any file is written. */
