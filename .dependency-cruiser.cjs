@@ -178,9 +178,16 @@ module.exports = {
       from: {
         path: '^wizard/',
         pathNot:
-          '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|apply/apply|apply/undo-edit|recovery/runner|sharing/withdrawals))\\.ts$',
+          '^wizard/(certificates/ca|operations/(change-plan|adopt/refresh|apply/phases/edits|apply/undo-edit|recovery/runner|sharing/withdrawals))\\.ts$',
       },
       to: matching('^wizard/dir/plan-write'),
+    },
+    {
+      name: 'one-writer-of-the-record',
+      comment: 'a phase calls the `record` that it gets from runPhase',
+      severity: 'error',
+      from: { path: '^wizard/operations/apply/', pathNot: '^wizard/operations/apply/apply\\.ts$' },
+      to: matching('^wizard/dir/record-write'),
     },
     {
       name: 'apply-knows-no-kind',

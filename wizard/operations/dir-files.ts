@@ -1,4 +1,4 @@
-// The file phase of an apply: makes DIR match the plan.
+// Makes DIR's files match the plan, for an apply and for commands that edit the plan.
 
 import { join } from 'node:path';
 import { ensureFolder, privateMode, publicMode, readTextIfPresent, replaceFile } from '#pki';

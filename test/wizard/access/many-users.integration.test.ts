@@ -1,7 +1,7 @@
 import test from 'ava';
 import { parse, stringify } from 'yaml';
 import { silentReporter } from '../../../wizard/dir/session.ts';
-import { listChanges } from '../../../wizard/operations/apply/changes.ts';
+import { listChanges } from '../../../wizard/operations/apply/apply.ts';
 import { observeHealth } from '../../../wizard/operations/health/observe.ts';
 import { prepared } from '../../support/prepared-cluster.ts';
 import { testWorkspace } from '../../support/workspace.ts';

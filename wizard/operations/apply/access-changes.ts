@@ -54,6 +54,11 @@ function toChanges(
   return effect === '' ? [] : [automaticChange(kind, 'change', subject, effect)];
 }
 
+export const userRemoval = (name: string): Change => ({
+  ...automaticChange('user', 'remove', `user ${quoteIfNeeded(name)}`, 'is deleted'),
+  warning: `all certificates of ${quoteIfNeeded(name)} are revoked, which locks out their kit and can't be undone`,
+});
+
 interface ObservedAccess {
   readonly facts: AccessFacts;
   readonly passwords: readonly PasswordDifference[];

@@ -28,7 +28,7 @@ import { quoteIfNeeded } from '../../util/format.ts';
 import { watchAccess } from '../credentials/observe.ts';
 import { reconcileUsersAndReport } from '../credentials/reconcile-report.ts';
 import { existingClientProbe, selectByRead } from '../users/existing-clients.ts';
-import type { AccessOptions, AccessResult } from './phases/access.ts';
+import type { AccessOptions, AccessResult } from './phases/phase.ts';
 
 export interface ReviewedClients {
   /** The clients that should keep access with their own certificates. */

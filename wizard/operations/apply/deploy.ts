@@ -3,13 +3,11 @@
 
 import type { EtcdClient } from '#cluster';
 import { requireNoRefutation } from '../../access/probes/verification.ts';
-import { isPortalRunning } from '../../access/records/synchronize.ts';
 import type { ApplyStep } from '../../artifacts/apply.ts';
 import { computePendingSteps } from '../../artifacts/apply.ts';
 import { warnsOfDamagedKits } from '../../artifacts/damaged-kits.ts';
 import { adoptedMembers } from '../../dir/adoption.ts';
 import { withPendingEdits } from '../../dir/plan-store.ts';
-import { recordApplied } from '../../dir/record-write.ts';
 import { verifyWrites } from '../../members/client/verify-writes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { reopenWorkspace } from '../../members/workspace.ts';
@@ -21,19 +19,18 @@ import { releaseHeldNames } from '../credentials/verify.ts';
 import { printPendingHostChanges } from '../deliver-certificates.ts';
 import type { Deployment } from '../deploy/deploy.ts';
 import { warnOfDropIns } from '../deploy/deploy.ts';
+import { checkEdits } from '../edits/lockouts.ts';
 import { restoreRecord } from '../migrations/applied-plan.ts';
-import { portalPlacementAdvice } from '../portal/placement.ts';
-import { startPortalOnHost, warnOfPortalError } from '../portal/start.ts';
 import { deployWithTakeover } from '../takeover/takeover.ts';
-import { checkEdits } from './apply.ts';
+import { runPhase, runPhases } from './apply.ts';
 import type { AuthOptions, BootstrapResult } from './auth-review.ts';
 import { startAuthReview } from './auth-review.ts';
 import type { CheckOptions } from './members/check-first.ts';
 import { checkHostsFirst } from './members/check-first.ts';
 import { hostMembers } from './members/hosts.ts';
 import { leavesEdits } from './phases/next-start.ts';
-import type { ApplyPart } from './sequence.ts';
-import { runPhases } from './sequence.ts';
+import type { Job } from './phases/phase.ts';
+import { portalOnHosts } from './phases/portal.ts';
 
 export interface DeployPlanOptions extends CheckOptions {
   readonly auth: AuthOptions;
@@ -67,8 +64,8 @@ export async function writeFilesToDeploy(workspace: Workspace, options: DeployPl
   const revoke = await checkDeployment(workspace, options);
   if (options.dryRun === true) return workspace;
   if (revoke.length > 0) await options.reviewRevocations(revoke);
-  const endsWithFiles = !(await leavesEdits(workspace));
-  const written = (await runPhases(workspace, { parts: ['files'], revoke, endsWithFiles })).workspace;
+  const job = (await leavesEdits(workspace)) ? 'files' : 'idle';
+  const written = (await runPhases(workspace, { job, revoke })).workspace;
   // If only outdated generated files kept DIR from getting a record, they match now.
   await restoreRecord(written);
   return written;
@@ -80,9 +77,9 @@ async function previewDeployment(workspace: Workspace, options: DeployPlanOption
   if (isInstalled && options.onlyCertificates !== true) await printPendingAccess(workspace);
 }
 
-function partsOf({ onlyCertificates, keepAccess }: DeployPlanOptions): readonly ApplyPart[] {
-  if (onlyCertificates === true) return ['members'];
-  return keepAccess ? ['files', 'members'] : ['files', 'members', 'access'];
+function jobOf({ onlyCertificates, keepAccess }: DeployPlanOptions): Job {
+  if (onlyCertificates === true) return 'deploy --certificates';
+  return keepAccess ? 'deploy --keep-access' : 'deploy';
 }
 
 /**
@@ -97,12 +94,12 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
   if (preview !== undefined) await options.confirmPreview?.(preview);
   const review = startAuthReview(before, options.auth);
   let deployed: readonly string[] = [];
-  const { workspace, access, hasMembers, incomplete } = await runPhases(before, {
-    parts: partsOf(options),
+  const progress = await runPhases(before, {
+    job: jobOf(options),
     revoke,
     members: {
       ...options,
-      phase: hostMembers,
+      updater: hostMembers,
       onDeployed(deployment) {
         deployed = deployment.facts.flatMap(({ member, failure }) => (failure === undefined ? member.name : []));
         options.onDeployed(deployment);
@@ -121,11 +118,11 @@ export async function deployPlan(before: Workspace, options: DeployPlanOptions):
     if (error instanceof WizardError && error.code === 'cancelled') await printPendingHostChanges(before);
     throw error;
   });
+  const { workspace, access, incomplete } = progress;
   try {
     if (options.onlyCertificates !== true) {
       await reportOnAccess(workspace, options, access && (await review.conclude(workspace, access)));
-      if (hasMembers) await recordApplied(workspace, [['portal']]);
-      await deployPortal(workspace, deployed);
+      await runPhase(portalOnHosts(deployed), progress);
     }
     await printPendingHostChanges(workspace);
   } catch (error) {
@@ -157,14 +154,6 @@ async function reportOnAccess(
   report.done('verified: a key was written, read and deleted');
   if (replaceCa === true)
     report.say(`the hosts trust only the CA in ${dir}: send clients of the other CA their new kits from users/`);
-}
-
-async function deployPortal(workspace: Workspace, deployed: readonly string[]): Promise<void> {
-  const { plan, report } = workspace;
-  if (deployed.includes(plan.portal?.member ?? ''))
-    await startPortalOnHost(workspace).catch(warnOfPortalError(workspace));
-  const advice = await portalPlacementAdvice(plan);
-  if (advice !== undefined && !(await isPortalRunning(plan, workspace))) report.warn(advice);
 }
 
 /**

@@ -1,11 +1,12 @@
-// Finds edits after which existing client kits no longer reach a member.
+// Finds edits after which clients are locked out, as when existing kits no longer reach a member.
 
 import { join } from 'node:path';
 import { readCertificates } from '#pki';
+import { usersMissingFromPlan } from '../../access/records/roster.ts';
 import { memberAltNames } from '../../artifacts/members.ts';
 import { adoptedMembers } from '../../dir/adoption.ts';
 import { memberFiles, memberFolder } from '../../dir/layout.ts';
-import { readAppliedMember } from '../../dir/plan-store.ts';
+import { readAppliedMember, readAppliedPlan } from '../../dir/plan-store.ts';
 import { listEntryOf } from '../../members/client/member-match.ts';
 import { readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
@@ -17,7 +18,7 @@ import type { LiveMembers } from '../member-state/live.ts';
 import { observeLiveMembers } from '../member-state/live.ts';
 import type { Change } from './change.ts';
 import { automaticChange } from './change.ts';
-import { findRefusedEdits, throwRefusals } from './refusals.ts';
+import { findMissingMembers, findRefusedEdits, throwRefusals } from './refusals.ts';
 import { listEditedTrust } from './trust.ts';
 
 /**
@@ -78,16 +79,27 @@ export async function findKitLockouts(workspace: Workspace, live: LiveMembers): 
   return (await mapConcurrent(plan.members, (member) => findLockout(workspace, member, live))).flat();
 }
 
-/**
- * Refuses edits and warns of lockouts as `apply` does, for commands that apply only part of the plan.
- * @throws {@link WizardError} `plan-refused` if an edit can't be applied.
- */
-export async function reviewEdits(workspace: Workspace): Promise<void> {
-  throwRefusals(await findRefusedEdits(workspace));
+async function warnOfLockouts(workspace: Workspace): Promise<void> {
   if ((await readStage(workspace)) !== 'started') return;
   const lockouts = [
     ...(await findKitLockouts(workspace, await observeLiveMembers(workspace))),
     ...(await listEditedTrust(workspace)),
   ];
   for (const { warning = '' } of lockouts) workspace.report.warnOnce(warning);
+}
+
+/**
+ * Refuses edits and warns of lockouts as `apply` does, for a command that applies them without listing every change.
+ * @returns The users who are missing from the plan, and would be removed.
+ * @throws {@link WizardError} `plan-refused` for an edit that can't be applied.
+ */
+export async function checkEdits(workspace: Workspace): Promise<readonly string[]> {
+  throwRefusals(await findRefusedEdits(workspace));
+  await warnOfLockouts(workspace);
+  const isManaged = (await workspace.runtime.driver.manager(workspace.dirState)) !== 'user';
+  const applied = (await readAppliedPlan(workspace.dirState))?.members;
+  const lacksMember =
+    applied?.some(({ name }) => workspace.plan.members.every((member) => member.name !== name)) ?? true;
+  if (isManaged && lacksMember) throwRefusals(await findMissingMembers(workspace, await observeLiveMembers(workspace)));
+  return usersMissingFromPlan(workspace);
 }

@@ -10,10 +10,10 @@ import { withLock } from '../../dir/lock.ts';
 import { checkNewCluster } from '../../members/runtime/new-cluster.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { openWorkspace } from '../../members/workspace.ts';
-import { checkEdits } from '../../operations/apply/apply.ts';
+import { runPhases } from '../../operations/apply/apply.ts';
 import { leavesEdits } from '../../operations/apply/phases/next-start.ts';
-import { runPhases } from '../../operations/apply/sequence.ts';
 import { findRefusedInputs } from '../../operations/edits/inputs.ts';
+import { checkEdits } from '../../operations/edits/lockouts.ts';
 import { throwRefusals } from '../../operations/edits/refusals.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { printNewPlan, printPlan } from '../../plan/print.ts';
@@ -95,8 +95,7 @@ export async function writeFolder(
     const deleted = await checkEdits(workspace);
     if (deleted.length > 0)
       throw needsApply(`the plan no longer has ${formatNames(deleted)}, and init removes no user`);
-    return (await runPhases(workspace, { parts: ['files'], revoke: [], passwords, endsWithFiles: true })).workspace
-      .plan;
+    return (await runPhases(workspace, { job: 'idle', revoke: [], passwords })).workspace.plan;
   });
   return plan;
 }

@@ -1,8 +1,7 @@
-// The member phase of an apply, for members on hosts that Quorate reaches over SSH.
+// Updates members on hosts that Quorate reaches over SSH.
 
 import { basename } from 'node:path';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
-import { recordApplied } from '../../../dir/record-write.ts';
 import type { PlannedRollout } from '../../../members/rollout/rollout.ts';
 import type { MemberFacts, RolloutStep } from '../../../members/runtime/driver.ts';
 import { type PendingChange, pendingUploads } from '../../../members/runtime/runtime.ts';
@@ -18,11 +17,12 @@ import type { Change } from '../../edits/change.ts';
 import { automaticChange, isAutomatic, manualChange, refusedChange } from '../../edits/change.ts';
 import type { LiveMembers } from '../../member-state/live.ts';
 import { deployWithTakeover } from '../../takeover/takeover.ts';
+import type { ChangeList, ListOptions } from '../listing.ts';
 import { findWorkByHand, type WorkByHand } from './by-hand.ts';
 import { checkHostsFirst, unrenderedFiles } from './check-first.ts';
 import { listSettingChanges, listUploads, releaseChange, type Upload } from './host-differences.ts';
 import { compareEtcdVersion } from './running-version.ts';
-import type { ChangeList, ListOptions, MemberUpdater } from './updater.ts';
+import type { MemberUpdater } from './updater.ts';
 import { changeOfMembers, joinChange, listPreparations, listVersionChanges, stepsOfMember } from './updater.ts';
 
 const membersWith = (steps: readonly RolloutStep[], kind: RolloutStep['kind']): string[] => [
@@ -162,6 +162,8 @@ async function previewRollout(
 }
 
 export const hostMembers: MemberUpdater = {
+  isManual: false,
+
   async list(workspace, observed) {
     const { live, added, steps, depth } = observed;
     const { plan, dirState, runtime } = workspace;
@@ -170,11 +172,11 @@ export const hostMembers: MemberUpdater = {
         ...joinChange(member),
         effect: 'is installed there as root, and started',
       });
-      return { changes: plan.members.map(install), unknown: [] };
+      return { changes: plan.members.map(install) };
     }
     const state = await readHostChanges(workspace, steps, added);
     const ofDir = { changes: listUploads(surelyOutdated(state).map((member) => ({ member, files: [] }))), unknown: [] };
-    const { changes, unknown } =
+    const { changes, unknown = [] } =
       depth === 'quick'
         ? ofDir
         : await previewRollout(workspace, live, state, observed).catch((error: unknown) => {
@@ -192,17 +194,11 @@ export const hostMembers: MemberUpdater = {
       await checkHostsFirst(workspace, { members: plan.members, release });
   },
 
+  beforeMoves: async (plan) => plan,
+
   async apply(workspace, { members = workspace.plan.members, onDeployed, ...options }) {
     if (options.replaceCa === true) await importOtherCaRevocations(workspace);
-    const deployment = await deployWithTakeover(workspace, {
-      ...options,
-      members,
-      async review(rollout, added) {
-        await options.review?.(rollout, added);
-        // A login that works is in effect, even if the cluster is broken. `quorate recover` then needs it.
-        if (rollout.facts.some(({ host }) => host !== undefined)) await recordApplied(workspace, [['cluster', 'ssh']]);
-      },
-    });
+    const deployment = await deployWithTakeover(workspace, { ...options, members });
     const restarted = membersWith(deployment.phases.flat(), 'restart');
     if (onDeployed !== undefined) onDeployed(deployment);
     else if (restarted.length > 0) workspace.report.done(`restarted ${restarted.join(', ')}`);

@@ -1,4 +1,4 @@
-// The member phase of an apply, for members that are processes on this machine.
+// Updates members that are processes on this machine.
 
 import { listFolder } from '#pki';
 import type { DirState } from '../../../dir/dir-state.ts';
@@ -14,7 +14,7 @@ import { readStartedSettings } from '../../../members/runtime/local/start-record
 import { openRollout } from '../../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { Plan } from '../../../plan/plan.ts';
-import { peerHostOf } from '../../../plan/plan.ts';
+import { peerHostOf, uncertifiedAddresses } from '../../../plan/plan.ts';
 import { mapConcurrent } from '../../../util/concurrent.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
@@ -27,7 +27,6 @@ import { describeChangedSettings } from '../../member-state/changed-settings.ts'
 import type { LiveMembers } from '../../member-state/live.ts';
 import { compareMemberVersions } from '../../member-state/versions.ts';
 import { prepareAddedMembers } from '../../start/join.ts';
-import { exceptedMembers, withMovesAhead } from '../moves.ts';
 import type { MemberUpdater } from './updater.ts';
 import { changeOfMembers, describeRestarts, joinChange, listPreparations, listVersionChanges } from './updater.ts';
 
@@ -97,10 +96,22 @@ async function listUpgrade(
 const needsRestart = (host: HostState | undefined): boolean =>
   host?.isRunning === true && (host.isMoved || host.pendingRestart.length > 0);
 
-const beforeMoves = async (plan: Plan, dirState: DirState): Promise<Plan> =>
-  withMovesAhead(plan, await planWithCurrentAddresses(plan, dirState));
+/**
+ * Until members have moved, their certificates keep their present addresses. A member serves new certificates at once, so
+ * it could otherwise not be reached for the move. The other members stay the same objects.
+ */
+async function beforeMoves(plan: Plan, dirState: DirState): Promise<Plan> {
+  const present = await planWithCurrentAddresses(plan, dirState);
+  const members = plan.members.map((member, at) => {
+    const kept = uncertifiedAddresses(member, present.members[at] ?? member);
+    return kept.length === 0 ? member : { ...member, addresses: [...member.addresses, ...kept] };
+  });
+  return { ...plan, members };
+}
 
 export const localMembers: MemberUpdater = {
+  isManual: false,
+
   async list(workspace, { live, added, depth, allowsDowngrade = false }) {
     if (depth === 'full') {
       await refuseLostPeers(workspace);
@@ -128,7 +139,7 @@ export const localMembers: MemberUpdater = {
       ...(await restartChanges(workspace, live, outdated)),
       ...added.map(joinChange),
     ];
-    return { changes, unknown: [] };
+    return { changes };
   },
 
   async check(workspace, _release, allowsDowngrade) {
@@ -142,7 +153,7 @@ export const localMembers: MemberUpdater = {
 
   async apply(workspace, { allowsDowngrade = false }) {
     const { plan, dirState } = workspace;
-    const keepsOldNames = exceptedMembers(plan, await beforeMoves(plan, dirState)).length > 0;
+    const keepsOldNames = (await beforeMoves(plan, dirState)).members.some((member) => !plan.members.includes(member));
     const { started, restarted, faults, pending } = await startCluster({
       ...workspace,
       versionChanges: allowsDowngrade ? 'all' : 'upgrades',

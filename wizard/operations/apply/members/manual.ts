@@ -1,4 +1,4 @@
-// The member phase of an apply, for members that Quorate does not control: members whose files the user copies, pods of
+// Lists what the user has to do for members that Quorate does not control: members whose files the user copies, pods of
 // a StatefulSet, and an adopted etcd.
 
 import { join } from 'node:path';
@@ -26,9 +26,10 @@ import { describeImpairment, type LiveMembers } from '../../member-state/live.ts
 import { changesSettings, hasStartedBeforeChange } from '../../member-state/settings-record.ts';
 import { observeStage } from '../../member-state/stage.ts';
 import { compareMemberVersions } from '../../member-state/versions.ts';
+import type { MemberObservation } from '../listing.ts';
 import { compareRunningSettings, type RunningSettings } from './running-settings.ts';
 import { compareRunningVersion, listManualPreparations } from './running-version.ts';
-import type { MemberObservation, MemberUpdater } from './updater.ts';
+import type { MemberUpdater } from './updater.ts';
 import { stepsOfMember } from './updater.ts';
 
 const isForeign = async ({ dirState, runtime }: Workspace, { name }: Member): Promise<boolean> =>
@@ -173,6 +174,7 @@ async function findTasks(workspace: Workspace, member: Member, observed: MemberO
 }
 
 export const manualMembers: MemberUpdater = {
+  isManual: true,
   async list(workspace, observed) {
     // A member joins with the member list in its files. That list has to match the cluster's, so it can have only one
     // new member.
@@ -180,7 +182,6 @@ export const manualMembers: MemberUpdater = {
       const why = 'members that you start yourself can only be added one at a time';
       return {
         changes: [refusedChange('members', why, 'keep one new entry, and add the next when it has joined')],
-        unknown: [],
       };
     }
     const tasks = await mapConcurrent(workspace.plan.members, (member) => findTasks(workspace, member, observed));
@@ -196,9 +197,10 @@ export const manualMembers: MemberUpdater = {
         ...listManualPreparations(workspace.plan, running),
         ...tasks.flatMap(({ changes }) => changes),
       ],
-      unknown: [],
       unverified: tasks.flatMap((each) => each.unverified),
     };
   },
+  check: async () => {},
+  beforeMoves: async (plan) => plan,
   apply: async () => undefined,
 };

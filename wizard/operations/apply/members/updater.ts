@@ -1,7 +1,5 @@
-// The interface of an apply's member phase, which depends on how Quorate controls the members.
+// How an apply updates members, which depends on how Quorate controls them: as local processes, over SSH, or not at all.
 
-import type { LiveAccess } from '../../../access/drift.ts';
-import type { Verification } from '../../../access/probes/verification.ts';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
 import type { DirState } from '../../../dir/dir-state.ts';
 import { memberTree } from '../../../dir/layout.ts';
@@ -9,6 +7,7 @@ import type { VersionComparison } from '../../../members/engine/version-comparis
 import type { ReleaseOptions } from '../../../members/packaging/release.ts';
 import { describePreparations } from '../../../members/rollout/describe.ts';
 import type { MinorChange } from '../../../members/runtime/driver.ts';
+import { pendingUploads } from '../../../members/runtime/runtime.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { Member, Plan } from '../../../plan/plan.ts';
 import { quorumSize } from '../../../plan/plan.ts';
@@ -17,35 +16,7 @@ import type { Deployment, DeployOptions } from '../../deploy/deploy.ts';
 import type { Change } from '../../edits/change.ts';
 import { automaticChange, manualChange } from '../../edits/change.ts';
 import type { LiveMembers } from '../../member-state/live.ts';
-
-export interface ListOptions {
-  /** How thorough the comparison is. `quick` does not log in to hosts or test passwords. */
-  readonly depth: 'quick' | 'full';
-  readonly release?: ReleaseOptions;
-  readonly allowsDowngrade?: boolean;
-  /** False if a new or stopped cluster is to stay that way. */
-  readonly starts?: boolean;
-  /** Whether to list the restart that closes connections which earlier revocations have left open. */
-  readonly listsConnections?: boolean;
-  /** The cluster's state, if the caller has already read it. Such a caller also checks the portal and upkeep itself. */
-  readonly observed?: { readonly live: LiveMembers; readonly access: LiveAccess };
-}
-
-/** What was observed before the members' changes are listed. */
-export interface MemberObservation extends ListOptions {
-  readonly live: LiveMembers;
-  readonly added: readonly Member[];
-  /** The pending steps that would make DIR's files match the plan. */
-  readonly steps: readonly ApplyStep[];
-}
-
-export interface ChangeList {
-  readonly changes: readonly Change[];
-  /** The errors that prevented parts of the comparison, so that `changes` may be incomplete. */
-  readonly unknown: readonly WizardError[];
-  /** The claims that Quorate has no way to check, such as whether a member starts at boot. */
-  readonly unverified?: readonly Verification[];
-}
+import type { ChangeList, MemberObservation } from '../listing.ts';
 
 /** How hosts are updated. By default, all members are. */
 export interface MemberOptions extends Partial<DeployOptions> {
@@ -54,18 +25,26 @@ export interface MemberOptions extends Partial<DeployOptions> {
 }
 
 export interface MemberUpdater {
+  /** Whether the user installs the members' files, so that an apply only lists what they lack. */
+  readonly isManual: boolean;
   /** Lists the changes that the members need, without making any. */
   list(workspace: Workspace, observed: MemberObservation): Promise<ChangeList>;
   /** Runs the checks that `list` has left out, before any file is written. */
-  check?(workspace: Workspace, release: ReleaseOptions, allowsDowngrade: boolean): Promise<void>;
+  check(workspace: Workspace, release: ReleaseOptions, allowsDowngrade: boolean): Promise<void>;
   /** Returns the plan from which to write the files until the members have moved to their planned addresses. */
-  readonly beforeMoves?: (plan: Plan, dirState: DirState) => Promise<Plan>;
+  readonly beforeMoves: (plan: Plan, dirState: DirState) => Promise<Plan>;
   /**
    * Updates the members. It runs once DIR matches the plan.
    * @returns An error if some members could not be updated. The caller reports it after the other phases.
    */
   apply(workspace: Workspace, options: MemberOptions): Promise<WizardError | undefined>;
 }
+
+/** The sections of the plan that are in effect once all members have their files. */
+export const memberSections = [['cluster'], ['members'], ['pki'], ['upkeep']];
+
+export const haveHostsSettings = async (workspace: Workspace): Promise<boolean> =>
+  (await pendingUploads(workspace)).every(({ scope }) => scope !== 'settings');
 
 export const joinChange = ({ name, host }: Member): Change =>
   automaticChange('member', 'add', `member ${name} on ${host}`, 'joins as a learner, then votes');

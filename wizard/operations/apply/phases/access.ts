@@ -1,38 +1,36 @@
-// The access phase of an apply: users, roles and auth.
+// The phase that makes the store's users and roles match the plan, enables auth, and verifies both.
 
 import type { EtcdClient } from '#cluster';
-import type { BootstrapOptions } from '../../../access/bootstrap.ts';
 import { bootstrapUsersAndRoles } from '../../../access/bootstrap.ts';
 import { desiredAccess } from '../../../access/desired/desired.ts';
 import type { AccessFacts } from '../../../access/desired/facts.ts';
 import { readLiveAccess } from '../../../access/drift.ts';
 import { canEnableAuth } from '../../../access/enable-auth.ts';
 import { readDeclaredAccess } from '../../../access/ever-declared.ts';
-import type { EarlierAccess } from '../../../access/live.ts';
-import { usersMissingFromPlan } from '../../../access/records/roster.ts';
-import type { AccessCheck } from '../../../access/verify.ts';
 import { verifyAccess } from '../../../access/verify.ts';
-import type { ApplyStep } from '../../../artifacts/apply.ts';
+import { writeWithheldKits } from '../../../artifacts/release-kits.ts';
 import { recordAuth } from '../../../dir/auth-state.ts';
 import { withDirLedger } from '../../../dir/authority.ts';
 import { recordRun } from '../../../dir/has-run.ts';
-import { recordApplied } from '../../../dir/record-write.ts';
+import { readAppliedPlan } from '../../../dir/plan-store.ts';
+import { withUserProgress } from '../../../dir/user-progress.ts';
 import { withRootClient } from '../../../members/client/client.ts';
 import { deliverChanges } from '../../../members/rollout/deliver.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { openWorkspace, reopenWorkspace } from '../../../members/workspace.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
-import { quoteIfNeeded } from '../../../util/format.ts';
 import { validUserCertificates } from '../../credentials/certificates.ts';
 import { endCredentials } from '../../credentials/end.ts';
 import { syncAccessFromDir } from '../../credentials/grants.ts';
+import { observeStore } from '../../credentials/observe.ts';
 import type { Change } from '../../edits/change.ts';
 import { automaticChange, manualChange } from '../../edits/change.ts';
-import type { LiveMembers } from '../../member-state/live.ts';
 import { observeLiveMembers, withReachableMembers } from '../../member-state/live.ts';
-import { listPlannedAccess } from '../access-changes.ts';
-import type { ChangeList, ListOptions } from '../members/updater.ts';
+import { inheritedRolesError, usersWithFirstKit } from '../../users/reused-names.ts';
+import { listPlannedAccess, userRemoval } from '../access-changes.ts';
+import type { ChangeList } from '../listing.ts';
+import type { AccessOptions, AccessResult, Observation, Phase, Recorder } from './phase.ts';
 
 /**
  * Finds the store's users whose entries were deleted from the plan, and whose certificates are revoked already. It leaves
@@ -53,48 +51,52 @@ async function findRevokedUsers(
   );
 }
 
-export const userRemoval = (name: string): Change => ({
-  ...automaticChange('user', 'remove', `user ${quoteIfNeeded(name)}`, 'is deleted'),
-  warning: `all certificates of ${quoteIfNeeded(name)} are revoked, which locks out their kit and can't be undone`,
-});
-
 async function authChange(reachable: Workspace): Promise<Change> {
   const isSafe = await withRootClient(reachable.plan, reachable.dirState, (client) => canEnableAuth(client, reachable));
   if (isSafe) return automaticChange('auth', 'add', 'auth', 'is enabled');
   return manualChange('auth', 'auth', 'is disabled, and enabling it may lock out clients', command('bootstrap'));
 }
 
-export interface AccessChangeList extends ChangeList {
-  /** The store's users and roles as they were read for this comparison. */
-  readonly storeAccess?: EarlierAccess | undefined;
-}
-
-export async function listAccessChanges(
+/** @param startsCluster - Whether an earlier phase starts the members, which explains why the store does not respond. */
+async function listAccessChanges(
   workspace: Workspace,
-  live: LiveMembers,
-  { depth, observed }: ListOptions,
-  steps: readonly ApplyStep[],
-): Promise<AccessChangeList> {
+  { live, steps, missingUsers, depth, observed }: Observation,
+  startsCluster: boolean,
+): Promise<ChangeList> {
   const { plan } = workspace;
+  const later = startsCluster
+    ? [automaticChange('auth', 'change', 'users and roles', 'updated from the plan once the members run')]
+    : [];
   const reachable = withReachableMembers(workspace, live);
   const withPasswords = depth === 'full' ? plan.access.users : [];
-  const access = observed?.access ?? (await readLiveAccess(reachable, withPasswords));
-  if ('unknown' in access) {
-    const error = new WizardError('not-running', `users and roles were not compared: ${access.unknown}`, {
+  const found = observed?.access ?? (await readLiveAccess(reachable, withPasswords));
+  if ('unknown' in found) {
+    const error = new WizardError('not-running', `users and roles were not compared: ${found.unknown}`, {
       hint: [{ command: ['doctor'] }],
     });
-    return { changes: (await usersMissingFromPlan(workspace)).map(userRemoval), unknown: [error] };
+    return { changes: missingUsers.map(userRemoval), later, unknown: startsCluster ? [] : [error] };
   }
-  const users = new Set([
-    ...(await usersMissingFromPlan(workspace)),
-    ...(await findRevokedUsers(workspace, access.facts)),
-  ]);
+  const users = new Set([...missingUsers, ...(await findRevokedUsers(workspace, found.facts))]);
   const changes = [
-    ...listPlannedAccess(plan, access, steps),
+    ...listPlannedAccess(plan, found, steps),
     ...[...users].map(userRemoval),
-    ...(access.authIsOn ? [] : [await authChange(reachable)]),
+    ...(found.authIsOn ? [] : [await authChange(reachable)]),
   ];
-  return { changes, unknown: [], storeAccess: { ...access.facts.store, revision: access.revision } };
+  return { changes, later, storeAccess: { ...found.facts.store, revision: found.revision } };
+}
+
+/** Refuses a first kit for a name that the store has with other roles. If direct grants stay, that kit would get them. */
+async function checkFirstKits(workspace: Workspace): Promise<void> {
+  const { plan, dirState } = workspace;
+  const applied = await readAppliedPlan(dirState);
+  const added = applied === undefined ? [] : usersWithFirstKit(applied, plan.access.users);
+  if (added.length === 0) return;
+  const observed = await observeStore(workspace, { users: added.map(({ name }) => name), roles: [] });
+  if ('unknown' in observed) return;
+  for (const { name, roles } of added) {
+    const others = observed.store.users.get(name)?.filter((role) => !roles.includes(role)) ?? [];
+    if (others.length > 0) throw inheritedRolesError(name, others, 'add these roles to the entry');
+  }
 }
 
 /** Deletes the users whose certificates were revoked because the plan lacks them. */
@@ -110,26 +112,12 @@ async function deleteRevokedUsers(workspace: Workspace, client: EtcdClient, fact
   await syncAccessFromDir(client, workspace, { level: 'decisions', users, removals: true }, { now: workspace.now() });
 }
 
-export interface AccessOptions extends Pick<BootstrapOptions, 'level' | 'passwordsOf' | 'announce'> {
-  /** Uses only the members that serve, and skips the phase if none does. Otherwise that is an error. */
-  readonly onlyServing?: boolean;
-  /**
-   * Decides whether disabled auth is enabled; by default, it is if that is safe. It may add users to the plan, return
-   * `skip` to leave the store as it is, or throw to abort.
-   */
-  readonly reviewAuth?: (
-    client: EtcdClient,
-    workspace: Workspace,
-  ) => Promise<NonNullable<BootstrapOptions['enablesAuth']> | 'skip'>;
-}
-
-export interface AccessResult {
-  /** Undefined while auth is disabled. */
-  readonly check: AccessCheck | undefined;
-}
-
-/** Makes the store's users and roles match the plan, enables auth, and verifies both. Undefined if it was skipped. */
-export async function applyAccessPhase(given: Workspace, options: AccessOptions): Promise<AccessResult | undefined> {
+/** @returns Undefined if the store was left as it is. */
+async function updateStore(
+  given: Workspace,
+  options: AccessOptions,
+  record: Recorder,
+): Promise<AccessResult | undefined> {
   const { dirState, report } = given;
   const { onlyServing = false, reviewAuth, ...others } = options;
   const { members } = (onlyServing ? withReachableMembers(given, await observeLiveMembers(given)) : given).plan;
@@ -146,8 +134,27 @@ export async function applyAccessPhase(given: Workspace, options: AccessOptions)
     await recordRun(workspace.plan, dirState);
     await deleteRevokedUsers(workspace, client, facts);
     // The portal's settings name roles and users, so the record may be valid only with both sections.
-    if (!(await recordApplied(workspace, [['access']]))) await recordApplied(workspace, [['access'], ['portal']]);
+    if (!(await record())) await record([['access'], ['portal']]);
     const asked = openWorkspace(workspace, { ...workspace.plan, members });
     return { check: authIsOn ? await verifyAccess(client, asked) : undefined };
   });
 }
+
+export const access: Phase = {
+  list(workspace, observed, earlier) {
+    const startsCluster = earlier.some((list) => list.startsCluster);
+    return withUserProgress(workspace.report, workspace.plan.access, () =>
+      listAccessChanges(workspace, observed, startsCluster),
+    );
+  },
+  async check({ workspace, request }) {
+    if (request.access?.level === 'update') await checkFirstKits(workspace);
+  },
+  async run({ workspace: before, request, steps }, record) {
+    const result = await updateStore(before, request.access ?? {}, record);
+    const workspace = await reopenWorkspace(before);
+    const kits = result?.check === undefined ? [] : await writeWithheldKits(workspace, true);
+    return { access: result, workspace, steps: [...steps, ...kits] };
+  },
+  records: [['access']],
+};

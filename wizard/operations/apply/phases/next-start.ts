@@ -9,7 +9,12 @@ import { command } from '../../../util/errors/hints.ts';
 import { formatNames } from '../../../util/format.ts';
 import type { Change } from '../../edits/change.ts';
 import { manualChange } from '../../edits/change.ts';
+import { findKitLockouts } from '../../edits/lockouts.ts';
 import { observeStage } from '../../member-state/stage.ts';
+import { userRemoval } from '../access-changes.ts';
+import { haveHostsSettings } from '../members/updater.ts';
+import { compareUsersAndRoles } from '../review/access.ts';
+import { nothing, type Phase } from './phase.ts';
 import { findLosers, findNarrowedRoles } from './withdrawals.ts';
 
 /** Whether a cluster at this stage gets the plan from its files. An unreachable one may be running without them. */
@@ -19,7 +24,7 @@ export const startsFromFiles = (stage: ObservedStage): boolean => isEarly(stage)
  * Lists the access that the plan withdraws, but that may work again before an apply has reached the store: hosts start
  * their members at boot, and installers may have been run. Local members lose it before they serve clients.
  */
-export async function listWithdrawnAccess({ plan, dirState, now, runtime }: Workspace): Promise<readonly Change[]> {
+async function listWithdrawnAccess({ plan, dirState, now, runtime }: Workspace): Promise<readonly Change[]> {
   const applied = await readAppliedPlan(dirState);
   const mayStart = (await runtime.driver.manager(dirState)) === 'ssh' || (await hasInstallers(dirState));
   if (applied === undefined || !mayStart) return [];
@@ -38,3 +43,26 @@ export async function leavesEdits(workspace: Workspace): Promise<boolean> {
   const stage = await observeStage(workspace, { inspectsHosts: true });
   return !startsFromFiles(stage) || (await listWithdrawnAccess(workspace)).length > 0;
 }
+
+/** Takes the place of the phases that need running members. The next start makes their changes. */
+export const nextStart: Phase = {
+  /** The store can't be read, so its users and roles are compared with the record. */
+  async list(workspace, { live, steps, missingUsers }) {
+    const applied = await readAppliedPlan(workspace.dirState);
+    const edited = applied === undefined ? [] : compareUsersAndRoles(applied, workspace.plan);
+    const changes = [
+      ...(steps.length > 0 ? await findKitLockouts(workspace, live) : []),
+      ...edited.flatMap(({ fields, ...change }) =>
+        change.kind === 'user' && change.action === 'remove' ? [] : change,
+      ),
+      ...missingUsers.map(userRemoval),
+      ...(await listWithdrawnAccess(workspace)),
+    ];
+    return { changes };
+  },
+  check: nothing,
+  async run({ workspace }, record) {
+    if (await haveHostsSettings(workspace)) await record();
+  },
+  records: 'whole-plan',
+};

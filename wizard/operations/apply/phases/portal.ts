@@ -1,4 +1,4 @@
-// The portal phase of an apply.
+// The phase that starts, moves or stops the portal. Its files are in place by then.
 
 import { join } from 'node:path';
 import { signInDigest } from '../../../access/records/exchange.ts';
@@ -12,6 +12,9 @@ import { isOwnHost } from '../../../members/runtime/ssh/this-machine.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import type { PortalSettings } from '../../../plan/plan.ts';
 import { portalUrl } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
+import { formatNames } from '../../../util/format.ts';
+import { reconcileUsersAndReport } from '../../credentials/reconcile-report.ts';
 import type { Change } from '../../edits/change.ts';
 import { automaticChange, manualChange } from '../../edits/change.ts';
 import {
@@ -21,9 +24,11 @@ import {
   stopBackgroundPortal,
 } from '../../portal/background.ts';
 import { portalPlacementAdvice } from '../../portal/placement.ts';
-import { startPortalOnHost } from '../../portal/start.ts';
+import { startPortalOnHost, warnOfPortalError } from '../../portal/start.ts';
 import { readPortalTarget, stillReaches } from '../../portal/stranded-kits.ts';
 import { listAdmissionChanges } from '../access-changes.ts';
+import { members } from './members.ts';
+import { nothing, type Phase } from './phase.ts';
 
 /** Whether Quorate can start the portal: either on the host of a member that it has installed, or on this machine. */
 async function controlsPortal(
@@ -58,7 +63,7 @@ async function listOutdatedCopy(workspace: Workspace, portal: PortalSettings): P
  * Lists the changes that start, move or stop the portal.
  * @param hasCopiedFiles - Whether the user installs the files on the members' hosts.
  */
-export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: boolean): Promise<readonly Change[]> {
+async function listPortalChanges(workspace: Workspace, hasCopiedFiles: boolean): Promise<readonly Change[]> {
   const { plan, dir } = workspace;
   const { portal } = plan;
   const stop = (await hasSurplusPortal(workspace))
@@ -83,7 +88,7 @@ export async function listPortalChanges(workspace: Workspace, hasCopiedFiles: bo
 }
 
 /** Lists the edits of who gets certificates from the portal. */
-export async function listPortalAdmissions({ plan, dir }: Workspace): Promise<readonly Change[]> {
+async function listPortalAdmissions({ plan, dir }: Workspace): Promise<readonly Change[]> {
   if (plan.portal === undefined) return [];
   const folder = await findExistingPortalFolder(plan, dir);
   // An apply replaces a file that is missing or damaged.
@@ -92,11 +97,45 @@ export async function listPortalAdmissions({ plan, dir }: Workspace): Promise<re
   return listAdmissionChanges(applied, JSON.parse(JSON.stringify(plan.portal)));
 }
 
-/** Starts or stops the portal to match the plan. The portal's files must already be in place. */
-export async function applyPortalPhase(workspace: Workspace): Promise<void> {
+async function startOrStop(workspace: Workspace): Promise<void> {
   const { plan, dir } = workspace;
   if (await hasSurplusPortal(workspace)) await stopBackgroundPortal(dir);
   if (plan.portal === undefined || !(await controlsPortal(workspace, plan.portal))) return;
   if (plan.portal.member === undefined) await startBackgroundPortal(workspace);
   else await startPortalOnHost(workspace);
 }
+
+export const portal: Phase = {
+  list: async (workspace, { updater }) => ({
+    changes: [...(await listPortalAdmissions(workspace)), ...(await listPortalChanges(workspace, updater.isManual))],
+  }),
+  check: nothing,
+  async run({ workspace, incomplete }, record) {
+    if (incomplete !== undefined) return;
+    await startOrStop(workspace);
+    await record();
+    const { unknownBlocked } = await reconcileUsersAndReport(workspace);
+    if (unknownBlocked.length > 0)
+      workspace.report.warn(
+        `portal.signIn.blocked: nobody has signed in as ${formatNames(unknownBlocked)}; compare with ${command('user list')}`,
+      );
+  },
+  records: [['portal']],
+};
+
+/**
+ * The variant with which `deploy` ends, once it has verified the members. They are useful without the portal, so a portal
+ * that does not start is only a warning.
+ * @param deployed - The members whose hosts were reached.
+ */
+export const portalOnHosts = (deployed: readonly string[]): Phase => ({
+  ...portal,
+  async run({ workspace, unrecorded }, record) {
+    const { plan, report } = workspace;
+    if (!unrecorded.includes(members)) await record();
+    if (deployed.includes(plan.portal?.member ?? ''))
+      await startPortalOnHost(workspace).catch(warnOfPortalError(workspace));
+    const advice = await portalPlacementAdvice(plan);
+    if (advice !== undefined && !(await isPortalRunning(plan, workspace))) report.warn(advice);
+  },
+});

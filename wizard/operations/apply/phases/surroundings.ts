@@ -1,5 +1,5 @@
-// The "surroundings" phase of an apply covers what the plan configures outside the cluster: the Kubernetes API server's
-// files, the upkeep timer and the administrators' copy of DIR.
+// The phase for what the plan configures outside the cluster: the Kubernetes API server's files, the upkeep timer and the
+// administrators' copy of DIR.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../../dir/control-plane.ts';
 import { lastDirCopySection } from '../../../members/packaging/dir-contents.ts';
@@ -11,7 +11,7 @@ import type { Change } from '../../edits/change.ts';
 import { automaticChange, manualChange } from '../../edits/change.ts';
 import { uploadToControlPlane } from '../../kubernetes/bundles.ts';
 import { hasOutdatedSchedule, rescheduleTimer, timerUnitName } from '../../timer/timer.ts';
-import type { ListOptions } from '../members/updater.ts';
+import { nothing, type Phase } from './phase.ts';
 
 async function listControlPlaneChanges({ plan, dir, dirState }: Workspace): Promise<Change[]> {
   if (plan.controlPlane === undefined) return [];
@@ -30,7 +30,7 @@ async function listTimerChanges({ plan, dir }: Workspace): Promise<Change[]> {
 
 /**
  * Lists a change to the administrators who can decrypt the shared copy of DIR. This phase need not apply it, because
- * the file phase records the keys, and every operation that changes DIR ends by storing a new copy.
+ * the phase `files` records the keys, and every operation that changes DIR ends by storing a new copy.
  */
 async function listAdminChanges({ plan, dirState }: Workspace): Promise<Change[]> {
   if (plan.admins === undefined) return [];
@@ -46,24 +46,22 @@ async function listAdminChanges({ plan, dirState }: Workspace): Promise<Change[]
   return [{ ...change, warning }];
 }
 
-/**
- * Lists the pending changes outside the cluster. Depth `quick` skips `admins`, because operations run that comparison
- * at their end, before the new copy of DIR is stored.
- */
-export async function listSurroundingChanges(
-  workspace: Workspace,
-  depth: ListOptions['depth'],
-): Promise<readonly Change[]> {
-  return [
-    ...(await listControlPlaneChanges(workspace)),
-    ...(await listTimerChanges(workspace)),
-    ...(depth === 'full' ? await listAdminChanges(workspace) : []),
-  ];
-}
-
-/** Updates the upkeep timer's schedule, and uploads the API server's files to outdated control plane hosts. */
-export async function applySurroundingsPhase(workspace: Workspace): Promise<void> {
-  const { plan, dir, dirState } = workspace;
-  if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);
-  await uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dirState));
-}
+export const surroundings: Phase = {
+  /** Depth `quick` skips `admins`, because it verifies an apply before the new copy of DIR is stored. */
+  list: async (workspace, { depth }) => ({
+    changes: [
+      ...(await listControlPlaneChanges(workspace)),
+      ...(await listTimerChanges(workspace)),
+      ...(depth === 'full' ? await listAdminChanges(workspace) : []),
+    ],
+  }),
+  check: nothing,
+  async run({ workspace, incomplete }, record) {
+    if (incomplete !== undefined) return;
+    const { plan, dir, dirState } = workspace;
+    if (await hasOutdatedSchedule(plan, dir)) await rescheduleTimer(plan, dir);
+    await uploadToControlPlane(workspace, await outdatedControlPlaneHosts(plan, dirState));
+    await record();
+  },
+  records: [['controlPlane']],
+};

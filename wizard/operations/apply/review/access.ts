@@ -11,8 +11,7 @@ import { type Plan, rootUserAndRole, type User, usersOf } from '../../../plan/pl
 import { command } from '../../../util/errors/hints.ts';
 import { formatNames, quoteIfNeeded } from '../../../util/format.ts';
 import { automaticChange, type Change } from '../../edits/change.ts';
-import { effectsOnRole, effectsOnUser } from '../access-changes.ts';
-import { userRemoval } from '../phases/access.ts';
+import { effectsOnRole, effectsOnUser, userRemoval } from '../access-changes.ts';
 import type { ListedChange } from './fields.ts';
 
 /** Names everyone to whom the plan gives a role. The list is never cut, because a review must show every gain. */

@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { reportDifference } from '../../../access/difference.ts';
 import { isRefuted, verificationsJson } from '../../../access/probes/verification.ts';
-import { usersMissingFromPlan } from '../../../access/records/roster.ts';
 import { type ApplyStep, formatChangeCount } from '../../../artifacts/apply.ts';
 import { artifactTitle } from '../../../artifacts/kinds.ts';
 import { planFile } from '../../../dir/layout.ts';
@@ -10,9 +9,8 @@ import { releaseWords } from '../../../members/packaging/release.ts';
 import { canStartMembers } from '../../../members/runtime/runtime.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { reopenWorkspace } from '../../../members/workspace.ts';
-import type { ApplyOptions } from '../../../operations/apply/apply.ts';
 import { applyChanges, listApplicableChanges } from '../../../operations/apply/apply.ts';
-import type { ChangeSet } from '../../../operations/apply/changes.ts';
+import type { ChangeSet } from '../../../operations/apply/phases/phase.ts';
 import { watchAccess } from '../../../operations/credentials/observe.ts';
 import { verifyAllRevocations } from '../../../operations/credentials/verify.ts';
 import { createsAuthority } from '../../../operations/dir-files.ts';
@@ -57,17 +55,17 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))
     terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
-  const planned = await listApplicableChanges(workspace, options);
-  if (planned.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');
-  const ofMembers = planned.changes.filter((change) => change.kind === 'member' && isAutomatic(change));
+  const listed = await listApplicableChanges(workspace, options);
+  if (listed.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');
+  const ofMembers = listed.changes.filter((change) => change.kind === 'member' && isAutomatic(change));
   if (given.restart === false && ofMembers.length > 0)
     throw usageError(
       `--no-restart is for changes of access, and these change members: ${summarizeChanges(ofMembers)}`,
       `omit it, or apply only users and roles: ${command('access apply --no-restart')}`,
     );
-  await reviewChanges(context, given, workspace, planned);
-  const result = await applyAndReport(context, workspace, planned, options);
-  if (planned.isIdle && result.exitCode === undefined) await suggestStart(terminal, await reopenWorkspace(workspace));
+  await reviewChanges(context, given, workspace, listed);
+  const result = await applyAndReport(context, workspace, listed);
+  if (listed.isIdle && result.exitCode === undefined) await suggestStart(terminal, await reopenWorkspace(workspace));
   return result;
 }
 
@@ -79,19 +77,17 @@ async function reviewChanges(
   context: Context,
   given: Options<'apply'>,
   workspace: Workspace,
-  planned: ChangeSet,
+  listed: ChangeSet,
 ): Promise<void> {
   const { terminal } = context;
-  const { changes, unknown, isIdle } = planned;
-  if (given.json !== true && !isIdle) printChanges(terminal, workspace.plan, planned);
-  else if (terminal.interactive && given.yes !== true) printChanges(terminal, workspace.plan, planned, terminal.say);
+  const { changes, unknown, isIdle, missingUsers } = listed;
+  if (given.json !== true && !isIdle) printChanges(terminal, workspace.plan, listed);
+  else if (terminal.interactive && given.yes !== true) printChanges(terminal, workspace.plan, listed, terminal.say);
   printChangeWarnings(terminal, changes);
   for (const { message } of unknown) terminal.warn(message);
   if (given.yes === true || (!changes.some(isAutomatic) && unknown.length === 0)) return;
-  if (isIdle && !changes.some(isTrustWithdrawal)) {
-    const names = await usersMissingFromPlan(workspace);
-    return names.length === 0 ? undefined : revocationPrompt(context, given, 'unconfirmed')(names);
-  }
+  if (isIdle && !changes.some(isTrustWithdrawal))
+    return missingUsers.length === 0 ? undefined : revocationPrompt(context, given, 'unconfirmed')(missingUsers);
   if (!terminal.interactive) {
     if (unknown.length === 0 && changes.filter(isAutomatic).every(({ kind }) => kind === 'files')) return;
     const hint = [{ command: confirmedCommand(given) }];
@@ -118,19 +114,18 @@ export const confirmChanges = (changes: readonly Change[]): Promise<boolean> =>
 export async function applyAndReport(
   context: Context,
   workspace: Workspace,
-  planned: ChangeSet,
-  options: ApplyOptions,
+  listed: ChangeSet,
 ): Promise<CommandResult> {
   const { terminal, dir } = context;
-  const { changes, steps, live, isIdle } = planned;
+  const { changes, steps, live, isIdle } = listed;
   terminal.holdMessages();
-  const compare = isIdle ? undefined : await watchAccess(workspace, undefined, planned.storeAccess);
-  const left = await applyChanges(workspace, planned, options);
-  if (options.savedText !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
+  const compare = isIdle ? undefined : await watchAccess(workspace, undefined, listed.storeAccess);
+  const left = await applyChanges(workspace, listed);
+  if (listed.savedText !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
   const difference = (await compare?.()) ?? [];
   reportDifference(terminal, difference);
   const revocations = isIdle ? [] : await verifyAllRevocations(workspace);
-  const verifications = [...revocations, ...(left.length === 0 ? (planned.unverified ?? []) : [])];
+  const verifications = [...revocations, ...(left.length === 0 ? listed.unverified : [])];
   const json = () => ({
     dir,
     changes,

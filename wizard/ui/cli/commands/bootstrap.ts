@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { verificationsJson } from '../../../access/probes/verification.ts';
+import { runPhases } from '../../../operations/apply/apply.ts';
 import type { AuthOptions } from '../../../operations/apply/auth-review.ts';
 import { startAuthReview } from '../../../operations/apply/auth-review.ts';
-import { runPhases } from '../../../operations/apply/sequence.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
@@ -29,7 +29,7 @@ export async function bootstrapCommand(context: Context, given: Options<'bootstr
     workspace,
     authOptions({ ...context, edited: workspace.edited }, workspace.plan, given),
   );
-  const applied = await runPhases(workspace, { parts: ['kits', 'access'], revoke, access: review.options });
+  const applied = await runPhases(workspace, { job: 'bootstrap', revoke, access: review.options });
   assert(applied.access);
   const result = await review.conclude(applied.workspace, applied.access);
   sayNewKits(context, applied.workspace.plan, applied.steps);

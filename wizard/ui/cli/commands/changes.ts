@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Verification } from '../../../access/probes/verification.ts';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
 import { kitFiles, kitsFolder } from '../../../dir/layout.ts';
-import type { ChangeSet } from '../../../operations/apply/changes.ts';
+import type { ChangeSet } from '../../../operations/apply/phases/phase.ts';
 import type { Change } from '../../../operations/edits/change.ts';
 import { isAutomatic } from '../../../operations/edits/change.ts';
 import { isAnyReachable } from '../../../operations/member-state/live.ts';
@@ -38,12 +38,12 @@ function describeState({ cluster, members }: Plan, { live, added, changes, isIdl
 export function printChanges(
   terminal: Terminal,
   plan: Plan,
-  planned: ChangeSet,
+  listed: ChangeSet,
   print = (line: string): void => terminal.finding(line),
 ): void {
-  const { changes } = planned;
+  const { changes } = listed;
   if (changes.length === 0) return;
-  print(describeState(plan, planned));
+  print(describeState(plan, listed));
   printChangeLines(terminal, changes, print);
 }
 

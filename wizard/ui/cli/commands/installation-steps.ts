@@ -9,7 +9,7 @@ import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { isEarly } from '../../../members/runtime/stage.ts';
 import { findOutdatedInstallers, findWrittenInstallers } from '../../../members/runtime/written-installers.ts';
 import type { Workspace } from '../../../members/workspace.ts';
-import type { PendingChanges } from '../../../operations/apply/changes.ts';
+import type { ChangeSet } from '../../../operations/apply/phases/phase.ts';
 import { stepAfterInstallers } from '../../../operations/deploy/installer-steps.ts';
 import type { Change } from '../../../operations/edits/change.ts';
 import { observeStage } from '../../../operations/member-state/stage.ts';
@@ -90,7 +90,7 @@ const describeWithHints = (terminal: Terminal, changes: readonly Change[]): stri
 export async function describeLeftChanges(
   terminal: Terminal,
   workspace: Workspace,
-  { changes, live }: PendingChanges,
+  { changes, live }: Pick<ChangeSet, 'changes' | 'live'>,
 ): Promise<readonly string[]> {
   const { plan, dir, dirState, runtime } = workspace;
   if (!isFilesOnly(plan)) return describeWithHints(terminal, changes);

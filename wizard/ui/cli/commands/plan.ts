@@ -4,7 +4,7 @@ import { type ApplyStep, computePendingChanges } from '../../../artifacts/apply.
 import { artifactTitle } from '../../../artifacts/kinds.ts';
 import { listPendingFields } from '../../../dir/plan-store.ts';
 import type { Workspace } from '../../../members/workspace.ts';
-import { listChanges } from '../../../operations/apply/changes.ts';
+import { listChanges } from '../../../operations/apply/apply.ts';
 import { isAutomatic } from '../../../operations/edits/change.ts';
 import { formatFields } from '../../../plan/differences.ts';
 import { exitCodes } from '../../../util/errors/errors.ts';
@@ -68,8 +68,8 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
     starts: startsCluster(terminal, given),
     listsConnections: given.restart !== false,
   } as const;
-  const planned = await listChanges(workspace, options);
-  const { changes, unknown, steps, unverified = [], isIdle } = planned;
+  const listed = await listChanges(workspace, options);
+  const { changes, unknown, steps, unverified, isIdle } = listed;
   const output = {
     json: () => ({
       dir,
@@ -78,7 +78,7 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
       verifications: verificationsJson(unverified),
     }),
     text() {
-      printChanges(terminal, plan, planned);
+      printChanges(terminal, plan, listed);
       // For a cluster that does not run, the files are all that changes.
       if (terminal.verbose || (isIdle && !terminal.isBrief)) showSteps(terminal, steps);
     },
@@ -88,8 +88,7 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
   if (changes.some(({ outcome }) => outcome === 'refused'))
     return { ...output, footer: remarks, exitCode: exitCodes.failed };
   // Stopped hosts get the plan only from an apply that starts their members.
-  const isLive =
-    given.live === true || (isIdle === true && (await workspace.runtime.driver.manager(dirState)) === 'ssh');
+  const isLive = given.live === true || (isIdle && (await workspace.runtime.driver.manager(dirState)) === 'ssh');
   const next = changes.some(isAutomatic) ? [`${applyLine(terminal, isLive)} makes the changes`] : [];
   if (changes.length > 0) return { ...output, footer: [...remarks, ...next], exitCode: exitCodes.pending };
   if (!isIdle) return { ...output, summary: { ...describeMatch(plan, unverified), verifications: unverified } };

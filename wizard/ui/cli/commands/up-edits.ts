@@ -25,12 +25,12 @@ async function applyEdits(context: Context, given: Options<'up'>): Promise<boole
   const { listApplicableChanges } = await import('../../../operations/apply/apply.ts');
   const workspace = await readWorkspace(await withEditedPlan(context));
   requireLocal(workspace.plan);
-  const planned = await listApplicableChanges(workspace, { starts: false });
+  const listed = await listApplicableChanges(workspace, { starts: false });
   const asks = given.yes !== true;
-  if (asks) printChanges(terminal, workspace.plan, planned, terminal.say);
-  printChangeWarnings(terminal, planned.changes);
-  if (asks && !(await confirmChanges(planned.changes))) return false;
-  const result = await applyAndReport(context, workspace, planned, {});
+  if (asks) printChanges(terminal, workspace.plan, listed, terminal.say);
+  printChangeWarnings(terminal, listed.changes);
+  if (asks && !(await confirmChanges(listed.changes))) return false;
+  const result = await applyAndReport(context, workspace, listed);
   const code = await printResult(terminal, given, result);
   if (code === exitCodes.failed) throw new WizardError('unverified', 'the edits were not verified');
   return true;

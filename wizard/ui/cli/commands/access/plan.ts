@@ -20,7 +20,7 @@ import { withUserProgress } from '../../../../dir/user-progress.ts';
 import { missingApiServerUserHint, servesKubernetes } from '../../../../members/client/client.ts';
 import type { Workspace } from '../../../../members/workspace.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
-import { runPhases } from '../../../../operations/apply/sequence.ts';
+import { runPhases } from '../../../../operations/apply/apply.ts';
 import { watchAccess } from '../../../../operations/credentials/observe.ts';
 import { reconcileUsersAndReport, revokePrunedUsers } from '../../../../operations/credentials/reconcile-report.ts';
 import { verifyEndedCredentials } from '../../../../operations/credentials/verify.ts';
@@ -113,7 +113,7 @@ async function applyPlannedAccess(session: Context, given: Options<'access apply
       removedUsers(changes).filter((name) => !revoke.includes(name)),
     );
     const applied = await runPhases(workspace, {
-      parts: ['withdrawals', 'kits', 'access'],
+      job: 'access apply',
       revoke,
       access: {
         level: given.prune === true ? 'prune' : 'exact',

@@ -24,7 +24,7 @@ async function listenAt(context: Context, listen: string): Promise<void> {
     return;
   }
   const { workspace, savedText } = await readApplyTarget(context, { listen });
-  await applyChanges(workspace, await listApplicableChanges(workspace), { savedText });
+  await applyChanges(workspace, await listApplicableChanges(workspace, { savedText }));
   context.terminal.done(`the members and the portal listen at ${listen}`);
 }
 
