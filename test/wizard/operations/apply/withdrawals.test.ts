@@ -1,5 +1,5 @@
 import test from 'ava';
-import { findKeptGrants, withdrawsAccess } from '../../../../wizard/operations/apply/phases/withdrawals.ts';
+import { findKeptGrants, withdrawsAccess } from '../../../../wizard/operations/apply/lost-access.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
 import type { Plan } from '../../../../wizard/plan/plan.ts';
 

@@ -12,10 +12,10 @@ import { manualChange } from '../../edits/change.ts';
 import { findKitLockouts } from '../../edits/lockouts.ts';
 import { observeStage } from '../../member-state/stage.ts';
 import { userRemoval } from '../access-changes.ts';
+import { findLosers, findNarrowedRoles } from '../lost-access.ts';
 import { haveHostsSettings } from '../members/updater.ts';
 import { compareUsersAndRoles } from '../review/access.ts';
 import { nothing, type Phase } from './phase.ts';
-import { findLosers, findNarrowedRoles } from './withdrawals.ts';
 
 /** Whether a cluster at this stage gets the plan from its files. An unreachable one may be running without them. */
 export const startsFromFiles = (stage: ObservedStage): boolean => isEarly(stage) || stage === 'stopped';

@@ -67,7 +67,7 @@ async function applyIfConfirmed(context: Context, given: Options<'up'>): Promise
 
 /** Whether the plan file takes away access. One that can't be read may do so. */
 async function mayWithdrawAccess({ dirState, now }: Context): Promise<boolean> {
-  const { withdrawsAccess } = await import('../../../operations/apply/phases/withdrawals.ts');
+  const { withdrawsAccess } = await import('../../../operations/apply/lost-access.ts');
   const applied = await readAppliedPlan(dirState);
   const edited = await textOf(dirState.planFile)
     .then((text) => parseDirPlan(dirState, text))
