@@ -25,15 +25,18 @@ test('links between the pages lead to files and headings that exist', (t) => {
   t.deepEqual(findDeadLinks(top, pages()), []);
 });
 
-for (const page of ['internals/architecture.md', 'test/guards.md'])
-  test(`the functions that ${page} names are where it says`, (t) => {
-    const text = readFileSync(join(top, page), 'utf8').replace(/\s+/g, ' ');
+for (const group of [['internals/architecture.md', 'cluster/README.md', 'CONTRIBUTING.md'], ['test/guards.md']])
+  test(`the functions that ${group.join(', ')} name are where they say`, (t) => {
+    const text = group
+      .map((page) => readFileSync(join(top, page), 'utf8'))
+      .join(' ')
+      .replace(/\s+/g, ' ');
     const named = [...text.matchAll(/`(#?\w+)` \(`([\w/.-]+\.ts)`\)/g)].map(([, name = '', file = '']) => ({
       name,
       file,
     }));
     t.true(named.length > 10);
-    const definitionOf = (name: string) => new RegExp(`(const|type) ${name}\\b|(?<![\\w.])${name}[<(]`);
+    const definitionOf = (name: string) => new RegExp(`(const|type|interface) ${name}\\b|(?<![\\w.])${name}[<(]`);
     const missing = named.filter(({ name, file }) => !definitionOf(name).test(readFileSync(join(top, file), 'utf8')));
     t.deepEqual(missing, []);
   });
