@@ -106,3 +106,11 @@ test('an apply that is not confirmed names the command that confirms it, with it
   t.regex(stdout, /\+ portal +is started at/);
   t.regex(stderr, /--etcd, .* have no effect.*hint: quorate apply --live --yes --etcd 3\.6\.17/s);
 });
+
+test('users and roles are listed last if they can be compared only once the members run', async (t) => {
+  const cluster = await plannedCluster(t);
+  cluster.writePlan((text) => `${text}portal: { host: localhost, port: 18443 }\n`);
+  const { code, stdout } = await cluster.run(['plan', '--live']);
+  t.is(code, 2);
+  t.regex(stdout, /starts m1\n.*\+ portal .*~ users and roles +updated from the plan once the members run\n$/s);
+});
