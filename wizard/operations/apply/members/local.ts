@@ -97,8 +97,8 @@ const needsRestart = (host: HostState | undefined): boolean =>
   host?.isRunning === true && (host.isMoved || host.pendingRestart.length > 0);
 
 /**
- * Until members have moved, their certificates keep their present addresses. A member serves new certificates at once, so
- * it could otherwise not be reached for the move. The other members stay the same objects.
+ * Until members have moved, their certificates keep their present addresses. A member serves new certificates at once,
+ * so it could otherwise not be reached for the move. The other members stay the same objects.
  */
 async function beforeMoves(plan: Plan, dirState: DirState): Promise<Plan> {
   const present = await planWithCurrentAddresses(plan, dirState);

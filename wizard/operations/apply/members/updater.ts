@@ -1,4 +1,4 @@
-// How an apply updates members, which depends on how Quorate controls them: as local processes, over SSH, or not at all.
+// How an apply updates members, which Quorate controls as local processes, over SSH, or not at all.
 
 import type { ApplyStep } from '../../../artifacts/apply.ts';
 import type { DirState } from '../../../dir/dir-state.ts';

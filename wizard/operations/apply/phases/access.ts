@@ -85,7 +85,7 @@ async function listAccessChanges(
   return { changes, later, storeAccess: { ...found.facts.store, revision: found.revision } };
 }
 
-/** Refuses a first kit for a name that the store has with other roles. If direct grants stay, that kit would get them. */
+/** Refuses a first kit for a name that the store has with other roles. It would get direct grants that stay. */
 async function checkFirstKits(workspace: Workspace): Promise<void> {
   const { plan, dirState } = workspace;
   const applied = await readAppliedPlan(dirState);

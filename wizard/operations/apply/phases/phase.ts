@@ -23,7 +23,8 @@ export interface Phase {
   /**
    * Makes the changes. It observes what is left to do, because earlier phases change that, and so that a second run
    * continues an interrupted one.
-   * @param record - Call it as soon as `records` are in effect, before anything else can fail. Otherwise they stay pending.
+   * @param record - Call it as soon as `records` are in effect, before anything else can fail. Until then, they are
+   *   pending.
    */
   run(progress: Progress, record: Recorder): Promise<Partial<Progress> | undefined>;
   readonly records: Applied;

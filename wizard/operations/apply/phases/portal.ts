@@ -124,8 +124,8 @@ export const portal: Phase = {
 };
 
 /**
- * The variant with which `deploy` ends, once it has verified the members. They are useful without the portal, so a portal
- * that does not start is only a warning.
+ * The variant with which `deploy` ends, once it has verified the members. They are useful without the portal, so a
+ * portal that does not start is only a warning.
  * @param deployed - The members whose hosts were reached.
  */
 export const portalOnHosts = (deployed: readonly string[]): Phase => ({

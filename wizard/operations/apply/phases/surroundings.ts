@@ -1,5 +1,5 @@
-// The phase for what the plan configures outside the cluster: the Kubernetes API server's files, the upkeep timer and the
-// administrators' copy of DIR.
+// The phase for what the plan configures outside the cluster: the Kubernetes API server's files, the upkeep timer and
+// the administrators' copy of DIR.
 
 import { controlPlaneFolder, currentControlPlaneCopy, outdatedControlPlaneHosts } from '../../../dir/control-plane.ts';
 import { lastDirCopySection } from '../../../members/packaging/dir-contents.ts';
