@@ -12,7 +12,7 @@ import { firstError } from '../../util/errors/suppressed.ts';
 import { usageError } from '../../util/errors/usage.ts';
 import { version } from '../../version.ts';
 import { aliasesOf, findSpelling, groupOf, places } from '../cli/catalogue/aliases.ts';
-import { commandGroups, groupNotes } from '../cli/catalogue/catalogue.ts';
+import { commandGroups, groupNotes } from '../cli/catalogue/sections.ts';
 import {
   type CliCommand,
   type Context,

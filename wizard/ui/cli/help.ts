@@ -1,5 +1,5 @@
 import { type Command, Help, type HelpConfiguration } from 'commander';
-import { everydayCommands, helpSections } from './catalogue/catalogue.ts';
+import { everydayCommands, helpSections } from './catalogue/sections.ts';
 import { type CliCommand, defaultDir, type HelpTexts } from './command.ts';
 import { wrapCommand, wrapText } from './wrap.ts';
 

@@ -25,7 +25,7 @@ import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { leaveStep } from '../../../util/errors/work.ts';
 import { formatNames, pluralize } from '../../../util/format.ts';
-import { deploysPlan } from '../catalogue/catalogue.ts';
+import { deploysPlan } from '../catalogue/deploy.ts';
 import { type Options, parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import { parseInstallerOptions } from '../installer-options.ts';

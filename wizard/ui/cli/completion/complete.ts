@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { shells } from '#templates';
 import { kitsFolder, membersFolder } from '../../../dir/layout.ts';
 import { keyTypes } from '../../../plan/values.ts';
-import { commandGroups, commands } from '../catalogue/catalogue.ts';
+import { commands } from '../catalogue/catalogue.ts';
+import { commandGroups } from '../catalogue/sections.ts';
 import { defaultDir, globalOptions, type HelpTexts, type ParsedCommand } from '../command.ts';
 
 /** A completion for the current word. The shell completes files and folders itself. */
