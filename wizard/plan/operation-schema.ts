@@ -78,7 +78,7 @@ export const upkeepSchema = z.strictObject({
   keepHistory: z.boolean().exactOptional(),
 });
 
-const recipientRule: ValidationRule<string> = (value) => {
+export const recipientRule: ValidationRule<string> = (value) => {
   // Omit the value from the message: it may be the secret key.
   const finding = { what: 'is not an age public key', hint: 'age-keygen -y FILE prints it; it begins with age1' };
   return /^age1(pq1[02-9ac-hj-np-z]{1000,3000}|[02-9ac-hj-np-z]{58})$/.test(value) &&

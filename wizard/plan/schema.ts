@@ -7,6 +7,7 @@ import { controlPlaneSchema, kubeadmSchema, kubernetesSchema } from './kubernete
 import {
   adminsSchema,
   numberWithRule,
+  recipientRule,
   sshArgumentSchema,
   sshSchema,
   stringWithRule,
@@ -153,6 +154,8 @@ export const userSchema = z.strictObject({
    * - `existing`: the user is a client of an adopted cluster, and keeps its own certificate.
    */
   key: z.enum(['elsewhere', 'portal', 'existing']).exactOptional(),
+  /** The user's age public key, to which `apply --kits` encrypts the kit. */
+  recipient: stringWithRule(recipientRule).exactOptional(),
 });
 
 /** A user in a file for `access apply`, whose name need not be valid in a certificate. */
