@@ -1,7 +1,9 @@
 // Declares the arguments and options of a command to commander.
 
+import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
 import { Option, Command as Parser } from 'commander';
-import { fieldsByOption } from './catalogue/aliases.ts';
+import { fieldsByOption, optionAliasesOf } from './catalogue/aliases.ts';
 import { globalOptions, type ParsedCommand } from './command.ts';
 
 export const isOption = (arg: string): boolean => arg.startsWith('-') && arg !== '-';
@@ -48,6 +50,18 @@ function addAutoApprove(parser: Parser): void {
   parser.addOption(option);
 }
 
+/** Declares each alias as a hidden option that passes its values on, so that the two names can be mixed. */
+function addOptionAliases(parser: Parser, command: ParsedCommand): void {
+  // Commander's types omit `emit`.
+  assert(parser instanceof EventEmitter);
+  for (const { flags, option } of optionAliasesOf(command)) {
+    const target = findOption(parser, option);
+    if (target === undefined) continue;
+    const alias = new Option(target.flags.replace(option, flags)).hideHelp();
+    parser.addOption(alias).on(`option:${alias.name()}`, (value) => parser.emit(`option:${target.name()}`, value));
+  }
+}
+
 /** Makes an option short for `--set PATH=VALUE`. They share one list, so that the last value of a field wins. */
 const setsField = (parser: Parser, flag: string, path: string): Parser =>
   parser.on(`option:${flag.slice(2)}`, (value = 'true') =>
@@ -57,6 +71,7 @@ const setsField = (parser: Parser, flag: string, path: string): Parser =>
 export function addSyntax<Kind extends Parser>(parser: Kind, command: ParsedCommand): Kind {
   for (const [name, description] of Object.entries(command.arguments ?? {})) parser.argument(name, description);
   for (const [flags, description] of Object.entries(command.options ?? {})) parser.option(flags, description);
+  addOptionAliases(parser, command);
   // Scripts pass --yes to every command, so commands without a confirmation accept it too.
   if (!findOption(parser, '--yes')) parser.addOption(new Option('-y, --yes').hideHelp());
   if (findOption(parser, '--json')) addFormatOptions(parser);

@@ -72,6 +72,28 @@ export function findSpelling(typed: readonly string[]): Spelling | undefined {
   return spellings.find(({ words }) => [name, typed.slice(0, 2).join(' ')].includes(words.join(' ')));
 }
 
+/** Other names of an option, which --help does not list. */
+interface OptionAlias {
+  /** The names in commander's syntax, without the value. */
+  readonly flags: string;
+  readonly option: string;
+  /** The only command or group in which the alias is unambiguous. */
+  readonly within?: string;
+}
+
+const optionAliases: readonly OptionAlias[] = [
+  { flags: '--client-port', option: '--port', within: 'init' },
+  { flags: '--nodes', option: '--members', within: 'init' },
+  { flags: '--rw', option: '--readwrite' },
+  // After `invite`, it may as well mean the link.
+  { flags: '--expires', option: '--until', within: 'user' },
+  { flags: '-n, --tail', option: '--lines', within: 'logs' },
+];
+
+/** Returns the aliases that apply to a command, if it has their options. */
+export const optionAliasesOf = ({ name }: CliCommand): readonly OptionAlias[] =>
+  optionAliases.filter(({ within }) => within === undefined || within === name.split(' ')[0]);
+
 /** The options of `init` that are short for `--set`, with the fields that they set. */
 export const fieldsByOption: ReadonlyMap<string, string> = new Map([
   ['--days', 'pki.certDays'],

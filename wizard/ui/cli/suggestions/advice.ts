@@ -103,7 +103,7 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --dry-run, apply --check', run('to see what apply would do', 'plan')],
   ['apply …, apply -f, apply --file, apply --answers, config, set', edit('make the change')],
   ['init --from-snapshot, init --restore', run('once the new cluster runs', 'snapshot restore FILE')],
-  ['user --ttl, user --expires, user add --days, user approve --days', say("--until 30d ends the user's access")],
+  ['user --ttl, user --expires-in, user add --days, user approve --days', say("--until 30d ends the user's access")],
   ['invite --ttl, invite --expires, invite --expires-in', say('--for 2h limits the link, and --until 30d the access')],
   ['cert renew --revoke, cert renew --revoke-old', replaceKey],
   ['cert renew --san', withValue("to add a name to the members' certificates", 'apply --san', '--san')],
@@ -141,7 +141,6 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['role add --prefix, role add --permission', run('for all keys with a prefix', 'role add ROLE --readwrite PREFIX')],
 
   ['init --hosts, init --servers', run('the hosts are arguments', 'init HOST…')],
-  ['init --nodes', withValue('for the number of members', 'init --members', '--nodes')],
   ['check, diagnose', run('to find problems', 'doctor')],
   ['backup', run('to save a backup', 'snapshot save')],
   ['reboot', run('to restart the members, but not their hosts', 'restart')],

@@ -66,3 +66,19 @@ test('every spelling of a command reaches that command', async (t) => {
     t.true(stdout.replace(/\s+/g, ' ').includes(command.summary), words.join(' '));
   }
 });
+
+test('an alias of an option sets that option', (t) => {
+  const values = {
+    'init --client-port 12379 --nodes=5': { port: '12379', members: '5' },
+    'user add ann --rw /a/ /b/ --readwrite /c/ --expires 3d': { readwrite: ['/a/', '/b/', '/c/'], until: '3d' },
+    'user grant ann --rw /a/ --expires 3d': { readwrite: ['/a/'], until: '3d' },
+    'role add shop --rw /a/': { readwrite: ['/a/'] },
+    'invite ann --rw /a/': { readwrite: ['/a/'] },
+    'logs m1 -n 5': { lines: '5' },
+    'logs -n5': { lines: '5' },
+    'logs --lines 1 --tail 5': { lines: '5' },
+  };
+  for (const [typed, expected] of Object.entries(values)) t.like(parseOnly(typed.split(' ')), expected, typed);
+  for (const typed of ['invite ann --expires 1h', 'user list --expires 3d', 'kv get a --rw b'])
+    t.throws(() => parseOnly(typed.split(' ')), { message: /unknown option/ }, typed);
+});
