@@ -3,8 +3,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { formatPermissions } from '../../../wizard/access/format-keys.ts';
+import { readRolePermissions } from '../../../wizard/members/client/permissions.ts';
 import { temporaryFolder } from '../../support/folders.ts';
-import { appliedCluster } from '../../support/local-cluster.ts';
+import { appliedCluster, rootClient } from '../../support/local-cluster.ts';
 import { freePort } from '../../support/ports.ts';
 import { runHere } from '../../support/quorate.ts';
 
@@ -80,4 +82,36 @@ test.serial('an adopted cluster is not new, although its members are silent', as
   const { run, record } = await writtenForHosts(t);
   record({ adoptedMembers: ['m1'] });
   t.notRegex(await run(1, 'status'), /not installed yet/);
+});
+
+test.serial('access is changed in the plan of a new cluster, and apply --yes starts it with that', async (t) => {
+  const cluster = await appliedCluster(t, { keyType: 'ecdsa-p256' });
+  const lines = [
+    ...['role add ops --read /ops/', 'role grant ops --read /more/', 'role revoke ops --read /ops/'],
+    ...['user add ann --role writer', 'user grant ann ops', 'user revoke ann writer'],
+    ...['user grant ann --read /a/ --read /b/', 'user revoke ann --read /a/'],
+    ...['user remove app', 'role remove writer'],
+  ];
+  for (const line of lines) {
+    const { code, stderr } = await cluster.run([...line.split(' '), '--yes']);
+    t.is(code, 0, `${line}: ${stderr}`);
+  }
+  t.is(cluster.pid('m1'), undefined);
+  t.like(await cluster.run(['apply', '--yes']), { code: 0 });
+  const root = rootClient(t, cluster, cluster.members);
+  t.deepEqual(await root.auth.userList(), ['ann', 'root']);
+  const allowed = await readRolePermissions(root, await root.auth.userGet('ann'), AbortSignal.timeout(30_000));
+  t.deepEqual(formatPermissions(allowed), ['read prefix /b/', 'read prefix /more/']);
+  t.like(await cluster.run(['down']), { code: 0 });
+  t.like(await cluster.run(['user', 'revoke', 'ann', 'ops']), { code: 1 });
+  t.like(await cluster.run(['apply', '--yes']), { code: 0 });
+  t.not(cluster.pid('m1'), undefined);
+});
+
+test.serial('access is not said to have ended where the user may have installed the files', async (t) => {
+  const { read, run } = await writtenForHosts(t);
+  await run(0, 'user grant app --read /more/');
+  t.regex(read('applied.yaml'), /\/more\//);
+  for (const line of ['user revoke app --read /more/', 'user revoke app app-writer', 'user remove app'])
+    await run(1, line);
 });

@@ -82,6 +82,7 @@ test('a new user keeps every field', (t) => {
     longLived: true,
     keyType: 'ed25519',
     key: 'portal',
+    recipient: 'age1ann',
   };
   t.like(readYamlValue(withUser(head, user)), { access: { users: [user] } });
 });

@@ -32,7 +32,7 @@ import { type ConfirmShortening, commitDecision, requireInStore, type WrittenDec
 import { decideGrant, decideRevocation, type GrantRequest, hasEndDatesFor } from './grant-decisions.ts';
 import { findKitFault } from './issued-kit.ts';
 import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.ts';
-import { type AccessState, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.ts';
+import { type AccessState, isPlanEnough, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.ts';
 
 export interface GrantResult extends WrittenDecision {
   /** The earliest end date of what was granted, in the plan's format. */
@@ -89,12 +89,16 @@ export function warnOfIneffectiveEndDate(report: Reporter, { facts }: AccessStat
 }
 
 /**
- * Reads the access state. A request with permissions needs a reachable store, to find out who else holds the user's
- * roles.
+ * Reads the access state. A request with permissions needs the store, if there is one, to find out who else holds the
+ * user's roles.
  */
-async function readState(workspace: Workspace, { user, permissions }: GrantRequest): Promise<AccessState> {
+async function readState(
+  workspace: Workspace,
+  { user, permissions }: GrantRequest,
+  endsAccess = false,
+): Promise<AccessState> {
   const state = await readStateOfUsers(workspace, [user]);
-  if (permissions.length > 0) requireStore(state);
+  if (permissions.length > 0 && !isPlanEnough(state, { endsAccess })) requireStore(state);
   return state;
 }
 
@@ -135,6 +139,7 @@ export async function grantAccess(
   const until = earlierEndDate(...(decision.granted.get(user) ?? []).map((role) => decision.endDateOf(user, role)));
   if (extendsCertificate(result, user))
     report.say(`${user} has a new certificate, because the old one expires at the old end date; replace their kit`);
+  if (result.isOnlyPlanned) return { ...result, until, verifications: [] };
   warnOfIneffectiveEndDate(report, result.after, request);
   const entry = result.workspace.plan.access.users.find(({ name }) => name === user);
   const fault = entry && (await findKitFault(result.workspace, entry));
@@ -190,13 +195,14 @@ function warnOfMissedAccess(
  */
 export async function revokeAccess(workspace: Workspace, request: GrantRequest): Promise<GrantResult> {
   const { user, roles, permissions } = request;
-  const decision = decideRevocation(await readState(workspace, request), request);
+  const decision = decideRevocation(await readState(workspace, request, true), request);
   const held = heldRoles(decision.state.facts, user).flatMap(({ role }) => decision.permissionsInEffect(role));
   const lost = subtractPermissions(
     rightsIn(permissions),
     toEffectivePermissions(withoutStoredPermissions(held, permissions)),
   );
   const result = requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
+  if (result.isOnlyPlanned) return { ...result, verifications: [] };
   if (wasRevokedElsewhere(decision.state, request)) await oweInDir(result.workspace, [user], async () => {});
   warnOfMissedAccess(workspace.report, result, request);
   const probe =

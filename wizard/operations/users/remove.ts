@@ -40,13 +40,15 @@ import { checkDecision, writeDecision } from './commit.ts';
 import { AccessDecision } from './decision.ts';
 import { findWritableLeases, type LeaseSearchResult } from './leases.ts';
 import { ownRolesOf } from './own-role.ts';
-import { type AccessState, holdersOf, readOfflineState, readStateOfUsers } from './state.ts';
+import { type AccessState, holdersOf, isPlanEnough, readOfflineState, readStateOfUsers } from './state.ts';
 
 const timeoutMs = 10_000;
 
 export interface UserRemoval extends Omit<RevocationResult, 'result'> {
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string; readonly isRunning: boolean };
+  /** Whether the cluster is new, so that the user never had access. */
+  readonly isOnlyPlanned: boolean;
   readonly stillWorks: readonly Credential[];
   readonly verifications: readonly Verification[];
   /** Why the revocation list is not on all hosts. The caller throws this error after reporting the result. */
@@ -126,7 +128,7 @@ async function requireKnownUser(workspace: Workspace, state: AccessState, name: 
 export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
   const decision = new AccessDecision(state);
   decision.users.set(name, undefined);
-  if (state.unreachable !== undefined) return decision;
+  if (state.unreachable !== undefined && !isPlanEnough(state, { endsAccess: true })) return decision;
   const own = ownRolesOf(state.plan, state.facts, name);
   for (const role of own) decision.deleteRole(role);
   for (const { name: role, owner } of state.plan.access.roles) {
@@ -181,7 +183,7 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
     ...(blocks && { portal: true, edit: (text) => withBlockedUser(text, name) }),
   });
   const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
-  const { workspace: edited, difference } = await writeDecision(change);
+  const { workspace: edited, difference, isOnlyPlanned } = await writeDecision(change);
   const { result: revoked, listed, delivered } = ended;
   const hasCa = !(await needsCaImport(plan, dirState));
   // An invalid user name has no kit, and is not safe to use in a path.
@@ -190,18 +192,17 @@ async function remove(workspace: Workspace, name: string, now: Date): Promise<Us
   const uploadFailure = await deliverRevocations(edited);
   if (blocks) await confirmBlocked(edited, name);
   const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dirState, name, now)));
-  const verifications = await verifyEndedCredentials(edited, ended, [isGone]);
+  const verifications = isOnlyPlanned ? [] : await verifyEndedCredentials(edited, ended, [isGone]);
+  const left = isOnlyPlanned ? [] : ended.stillWorks;
   return {
     revoked,
     listed,
     delivered,
     verifications,
     uploadFailure,
-    store,
-    stillWorks: [
-      ...ended.stillWorks.filter(({ kind }) => !(blocks && kind === 'sign-in')),
-      ...acceptedCertificates(verifications),
-    ],
+    store: isOnlyPlanned ? 'not-there' : store,
+    isOnlyPlanned,
+    stillWorks: [...left.filter(({ kind }) => !(blocks && kind === 'sign-in')), ...acceptedCertificates(verifications)],
     leases,
     leasesUnseen: unseen,
     leasesError,

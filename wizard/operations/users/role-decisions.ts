@@ -8,7 +8,7 @@ import { pluralize, quoteIfNeeded } from '../../util/format.ts';
 import { AccessDecision } from './decision.ts';
 import { conflictHint, describePermissions, findConflicts, rightsIn } from './prefixes.ts';
 import { invalidAnswerError, requireRole } from './refusals.ts';
-import { type AccessState, holdersOf, requireStore } from './state.ts';
+import { type AccessState, holdersOf, isPlanEnough, requireStore } from './state.ts';
 
 const maxHoldersShown = 10;
 
@@ -79,7 +79,7 @@ export function decideRoleNarrowing(state: AccessState, { name, permissions }: R
 
 export function decideRoleRemoval(state: AccessState, name: string): AccessDecision {
   const { plan, facts } = state;
-  requireStore(state);
+  if (!isPlanEnough(state, { endsAccess: true })) requireStore(state);
   requireKnownRole(state, name);
   const planned = plan.access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name);
   const holders = [...new Set([...planned, ...holdersOf(facts, name)])];

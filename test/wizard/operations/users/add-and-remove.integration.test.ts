@@ -173,8 +173,8 @@ test('removing a user who defines a YAML anchor keeps the roles of users who ref
   );
   t.is((await cluster.run(['apply'])).code, 0);
   const { code, stderr } = await cluster.run(['user', 'remove', 'app', '--yes']);
-  t.is(code, 1);
-  t.regex(stderr, /revoked 1 certificate.*app is still in the store/s);
+  t.is(code, 0);
+  t.regex(stderr, /removed app from the plan; revoked 1 certificate/);
   t.regex(
     readFileSync(cluster.at('quorate.yaml'), 'utf8'),
     /users:\n {4}- \{ name: bob, roles: &team \[writer\] \}\n$/,
@@ -184,6 +184,7 @@ test('removing a user who defines a YAML anchor keeps the roles of users who ref
 
 test('user remove fails while the cluster is stopped, and completes when repeated after it starts', async (t) => {
   const cluster = await appliedCluster(t);
+  for (const line of [['up', '-d'], ['down']]) t.is((await cluster.run(line)).code, 0);
   const offline = await cluster.run(['user', 'remove', 'app', '--yes']);
   t.is(offline.code, 1);
   t.regex(offline.stderr, /app is still in the store.*\nhint: start the cluster, then run the same command again/);

@@ -28,7 +28,8 @@ export const applyCommands = {
       '--listen <address>':
         'let other machines reach the members on this machine, and a portal, at this address. Implies --live',
       '--san <names...>': "add DNS names or IPs to the members' certificates. Implies --live",
-      '--live': 'in scripts: also start or install a new or stopped cluster, instead of only writing its files',
+      '--live':
+        'in scripts: also install or start a new or stopped cluster on servers, instead of only writing its files',
       ...restartOptions,
       '-y, --yes': 'do not ask, even for a CA passphrase',
       ...releaseOptions,

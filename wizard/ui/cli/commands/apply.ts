@@ -41,7 +41,11 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
   const { workspace, savedText } = await readApplyTarget(context, given);
   const release = parseReleaseOptions(given);
   const { driver } = workspace.runtime;
-  const starts = startsCluster(terminal, given) || (editWords(given).length > 0 && canStartMembers(driver));
+  // Scripts write the files of servers with --yes, so those need --live.
+  const starts =
+    startsCluster(terminal, given) ||
+    (given.yes === true && driver.kind === 'local') ||
+    (editWords(given).length > 0 && canStartMembers(driver));
   const options = {
     release,
     starts,

@@ -89,7 +89,8 @@ async function compareCluster(context: Context, workspace: Workspace, given: Opt
     return { ...output, footer: remarks, exitCode: exitCodes.failed };
   // Stopped hosts get the plan only from an apply that starts their members.
   const isLive = given.live === true || (isIdle && (await workspace.runtime.driver.manager(dirState)) === 'ssh');
-  const next = changes.some(isAutomatic) ? [`${applyLine(terminal, isLive)} makes the changes`] : [];
+  const start = isIdle && workspace.runtime.driver.kind === 'local' ? ', and starts the cluster' : '';
+  const next = changes.some(isAutomatic) ? [`${applyLine(terminal, isLive)} makes the changes${start}`] : [];
   if (changes.length > 0) return { ...output, footer: [...remarks, ...next], exitCode: exitCodes.pending };
   if (!isIdle) return { ...output, summary: { ...describeMatch(plan, unverified), verifications: unverified } };
   const notes = [`${plan.cluster.name} is new or stopped, so only its files were compared`];

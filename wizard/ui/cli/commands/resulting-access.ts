@@ -70,6 +70,13 @@ export function summaryWithoutChange({ before, workspace, verifications }: Grant
   };
 }
 
+/** The result of a change that only the plan has, because the cluster is new. */
+export function summaryOfPlannedChange({ before, workspace }: WrittenDecision, headline: string): Summary {
+  const { plan, runtime } = workspace;
+  if (isDeepStrictEqual(before.plan.access, plan.access)) return { headline: 'nothing changed', isDone: false };
+  return { headline, notes: [`there is no store yet: ${runtime.texts.addToStore(`${plan.cluster.name} is new`)}`] };
+}
+
 /** A line for each role, with its permissions and its end date. */
 export const accessFact = (roles: readonly HeldRole[]): Fact => [
   'Access',

@@ -4,7 +4,12 @@ import { formatPermissions } from '../../../../access/format-keys.ts';
 import { probeMembers } from '../../../../access/probes/members.ts';
 import { rolePermissionsProbe } from '../../../../access/probes/users.ts';
 import { verificationsJson } from '../../../../access/probes/verification.ts';
-import { effectiveRolePermissions, holdersByRole, toUsersAndRoles } from '../../../../access/users-and-roles.ts';
+import {
+  effectiveRolePermissions,
+  holdersByRole,
+  toUsersAndRoles,
+  type UsersAndRoles,
+} from '../../../../access/users-and-roles.ts';
 import {
   arePermissionsEqual,
   type EffectivePermissions,
@@ -25,7 +30,7 @@ import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import type { CommandResult, Summary } from '../../result.ts';
 import { readPlan, readWorkspace } from '../plan-file.ts';
-import { hasChanged, summaryWithoutChange } from '../resulting-access.ts';
+import { hasChanged, summaryOfPlannedChange, summaryWithoutChange } from '../resulting-access.ts';
 import { parsePrefixOptions } from './permissions.ts';
 
 /** Builds a role from its name, `--preset` and the prefix options. Fails if they give no permission. */
@@ -42,6 +47,9 @@ function roleFrom(context: Context, given: Options<'role add' | 'role grant' | '
   return { name, permissions };
 }
 
+const rolesAfter = ({ workspace, after, isOnlyPlanned }: WrittenDecision): UsersAndRoles =>
+  isOnlyPlanned ? toUsersAndRoles(workspace.plan.access, workspace.now()) : after.facts.store;
+
 /**
  * Verifies the role's permissions at the members, and builds the command's result.
  * @param kind - Undefined for a new role, which is not verified because it has no users yet.
@@ -53,17 +61,19 @@ async function verifyRole(
   kind?: 'granted' | 'revoked',
 ): Promise<CommandResult> {
   const { terminal } = context;
-  const { workspace, after, difference } = result;
-  const allowed = effectiveRolePermissions(after.facts.store, name);
+  const { workspace, difference } = result;
+  const allowed = effectiveRolePermissions(rolesAfter(result), name);
   const permissions = formatPermissions(allowed);
-  const verifications = await probeMembers(workspace, kind ? [rolePermissionsProbe(name, kind, allowed)] : []);
+  const probes = kind && !result.isOnlyPlanned ? [rolePermissionsProbe(name, kind, allowed)] : [];
+  const verifications = await probeMembers(workspace, probes);
   if (kind === 'revoked') await requireVerifiedEnd(workspace, verifications);
   const json = (): object => ({ name, permissions, difference, verifications: verificationsJson(verifications) });
   const role = `role ${quoteIfNeeded(name)}: ${permissions.join(', ') || 'no permissions'}`;
+  const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
+  if (result.isOnlyPlanned) return { json, summary: summaryOfPlannedChange(result, headline) };
   if (!hasChanged(result))
     return { json, summary: { ...summaryWithoutChange({ ...result, verifications }), notes: [role] } };
   warnOfNewEndDates(terminal, difference);
-  const headline = `${kind === undefined ? 'added' : 'changed'} the ${role}`;
   return { json, summary: { headline, notes: describeDifference(difference), verifications } };
 }
 
@@ -87,9 +97,9 @@ export async function roleAddCommand(context: Context, given: Options<'role add'
   const role = roleFrom(context, given);
   const result = await addRole(await beginChange(context), role);
   // With `filesOnly`, DIR is prepared before the cluster exists, so an unreachable store is not an error.
-  const isOnlyPlanned =
+  const isPrepared =
     result.after.unreachable !== undefined && isFilesOnly(result.workspace.plan) && given.json !== true;
-  const added = isOnlyPlanned
+  const added = isPrepared
     ? { summary: describePlannedRole(given.name, result) }
     : await verifyRole(context, given, requireInStore(result));
   context.terminal.next('to give it to a new user', command('user add NAME --role', given.name));
@@ -106,7 +116,7 @@ export async function roleGrantCommand(context: Context, given: Options<'role gr
 export async function roleRevokeCommand(context: Context, given: Options<'role revoke'>): Promise<CommandResult> {
   const role = roleFrom(context, given);
   const result = await revokePermissions(await beginChange(context), role);
-  const allowed = effectiveRolePermissions(result.after.facts.store, role.name);
+  const allowed = effectiveRolePermissions(rolesAfter(result), role.name);
   const kept = formatPermissions(intersectPermissions(rightsIn(role.permissions), allowed));
   if (kept.length > 0) context.terminal.warn(`the role keeps what was granted separately: ${kept.join(', ')}`);
   return verifyRole(context, given, result, 'revoked');

@@ -11,7 +11,14 @@ import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import type { CommandResult, Summary } from '../../result.ts';
 import { readWorkspace } from '../plan-file.ts';
-import { accessFact, chooseEndDate, hasChanged, shorteningPrompt, summaryWithoutChange } from '../resulting-access.ts';
+import {
+  accessFact,
+  chooseEndDate,
+  hasChanged,
+  shorteningPrompt,
+  summaryOfPlannedChange,
+  summaryWithoutChange,
+} from '../resulting-access.ts';
 import { parsePrefixOptions } from '../role/permissions.ts';
 import { noEndDate, parseUntilOption } from '../until.ts';
 
@@ -53,6 +60,8 @@ function describeRoleChange({ user, roles }: GrantRequest, { before, after }: Gr
 function summarize(request: GrantRequest, result: GrantResult): Summary {
   const { user } = request;
   const { after, steps, difference, verifications } = result;
+  if (result.isOnlyPlanned)
+    return summaryOfPlannedChange(result, `changed the access of ${quoteIfNeeded(user)} in the plan`);
   const facts = [accessFact(resultingAccess(after.facts, user).roles)];
   if (!hasChanged(result)) return { ...summaryWithoutChange(result), facts };
   const roleChange = describeRoleChange(request, result);

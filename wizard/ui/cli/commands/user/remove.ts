@@ -147,10 +147,10 @@ const removalJson = (name: string, removal: UserRemoval): object => ({
   verifications: verificationsJson(removal.verifications),
 });
 
-function headlineOf(name: string, { store, revoked, removedRoles }: UserRemoval): string {
+function headlineOf(name: string, { store, revoked, removedRoles, isOnlyPlanned }: UserRemoval): string {
   const certificates =
     revoked.length === 0 ? 'no valid certificate was left' : `revoked ${pluralize(revoked.length, 'certificate')}`;
-  if (store === 'not-there') return `the store had no user ${name}; ${certificates}`;
+  if (store === 'not-there' && !isOnlyPlanned) return `the store had no user ${name}; ${certificates}`;
   if (store !== 'removed') return `removed ${name} from the plan; ${certificates}`;
   const roles =
     removedRoles.length === 0
