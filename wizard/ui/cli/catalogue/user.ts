@@ -194,6 +194,7 @@ export const userCommands = {
     arguments: { '[kit]': 'folder of the kit, or an encrypted NAME.kit; by default this folder' },
     options: {
       '--key <file>': 'your key from user request; it is copied into the kit',
+      '--identity <file>': 'your age key, for a kit from apply --kits',
       '--out <folder>': 'folder to unpack the kit to; by default ./CLUSTER-NAME-ID, in scripts ./NAME',
       '--passphrase-fd <n>': 'read the passphrase of a packed kit from this file descriptor',
       '--passphrase-env <name>': 'read it from this environment variable',
@@ -202,6 +203,7 @@ export const userCommands = {
     examples: {
       'quorate user kit ann --key ann.key': 'exit code 1 if a test fails',
       'quorate user kit ann.kit': 'asks for the passphrase',
+      'quorate user kit ann.kit --identity key.txt': 'a kit that is encrypted to your age key',
     },
   }),
 };
