@@ -76,10 +76,11 @@ async function checkCommands(t: ExecutionContext, stage: string, state: State): 
 /** By the heading of their column in outcomes.txt. */
 const stages: Readonly<Record<string, (t: ExecutionContext) => Promise<State>>> = {
   unwritten: (t) => ownCluster(t, { lines: [] }),
-  written: (t) => ownCluster(t, { lines: ['apply'] }),
+  written: (t) => ownCluster(t, { lines: ['doctor --fix'] }),
   'for hosts': (t) => ownCluster(t, { lines: ['apply'], isForHosts: true }),
+  packaged: (t) => ownCluster(t, { lines: ['apply', 'deploy --script FILES/installers'], isForHosts: true }),
   unreachable: (t) => ownCluster(t, { lines: ['apply'], isForHosts: true, wasSeen: true }),
-  stopped: (t) => ownCluster(t, { lines: ['apply --live', 'down'] }),
+  stopped: (t) => ownCluster(t, { lines: ['apply', 'down'] }),
   adopted: (t) => adoptedCluster(t, { auth: 'certificate' }),
   'no CA key': (t) => adoptedCluster(t, { auth: 'password', key: 'missing' }),
 };

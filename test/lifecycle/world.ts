@@ -106,9 +106,8 @@ export class World {
     await mkdir(join(this.folder, 'home'));
     await writeFile(join(operator.dir, 'quorate.yaml'), stringify(plan));
     // An older CA can issue certificates that have expired by now.
-    if (site.kind === 'local' && operator.main !== this.#builds.released)
-      await operator.runInPast(3, ['apply', '--yes']);
-    else await operator.complete(['apply', '--yes']);
+    if (site.kind === 'local' && operator.main !== this.#builds.released) await operator.runInPast(3, ['apply']);
+    else await operator.complete(['apply']);
     await operator.complete(site.deployArgs);
     for (const [name, user] of users)
       await (user.invited ? this.portal.invite(name, user.role) : this.clients.receiveKit(name));

@@ -199,6 +199,10 @@ function start(model: Model): void {
   model.isRunning = true;
 }
 
+/** Such an edit needs `--yes`, with which `apply` also starts the members. */
+const deletesUsers = ({ applied, edited }: Model): boolean =>
+  applied.users.keys().some((user) => !edited.users.has(user));
+
 function pruneOutsider(model: Model): void {
   model.isOutsiderRemoved ||= model.byHand.has(outsider);
   removeUser(model, outsider);
@@ -224,9 +228,11 @@ const clusterCommands = {
   'apply-stopped': {
     weight: (model) => (model.hasEdits ? 60 : 2),
     writes: 8,
+    startsMembers: true,
+    choosesYes: true,
     choices: ({ isRunning }) => when(!isRunning),
-    effect: applyEdits,
-    line: () => ['apply'],
+    effect: (model) => (deletesUsers(model) ? inTurn(applyEdits, start, undoChangesByHand) : applyEdits)(model),
+    line: ({ model }) => (deletesUsers(model) ? ['apply', '--yes'] : ['apply']),
   },
   'apply-access': {
     weight: (model) => (model.hasEdits ? 6 : 1),

@@ -41,6 +41,8 @@ export interface Command extends Common {
   readonly endsAccess?: boolean;
   /** Clients keep trying while it runs. */
   readonly startsMembers?: boolean;
+  /** Whether its `line` has `--yes` where that is wanted. Other commands always get it. */
+  readonly choosesYes?: true;
   /** Another effect that the manual allows. */
   otherEffect?(model: Model, args: Args): void;
   /** Whether it has a reason of its own to refuse. */

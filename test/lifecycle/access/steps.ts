@@ -43,7 +43,7 @@ function endingOf({ code, stderr }: Output, hasChanged: boolean, isStopped: bool
 /** Without this, a product that refuses everything would pass. */
 function hasReasonToFail(world: World, command: Command, step: AccessStep): boolean {
   const isUnusual = (model: Model): boolean =>
-    !(model.isRunning || command.startsMembers || step.name === 'apply-stopped') ||
+    !(model.isRunning || command.startsMembers) ||
     (model.hasEdits && !command.endsAccess && !command.startsMembers && step.name !== 'down') ||
     command.mayRefuse?.(model, operandsOf(step)) === true ||
     userNames.some((user) => step.args.includes(user) && isChangedByHand(model, user) && !command.endsAccess);
@@ -59,7 +59,8 @@ async function runOnce(world: World, command: Command, step: AccessStep, killAt?
   const [args, has] = [operandsOf(step), (word: string): boolean => step.args.includes(word)];
   const { call } = command;
   if (has('library') && call !== undefined) return administrator.call((cluster) => call(cluster, world, args));
-  const options = [...(has('unconfirmed') ? [] : ['--yes']), ...(has('no-restart') ? ['--no-restart'] : [])];
+  const yes = has('unconfirmed') || command.choosesYes ? [] : ['--yes'];
+  const options = [...yes, ...(has('no-restart') ? ['--no-restart'] : [])];
   const line = [...(await command.line(world, args)), ...options];
   return killAt === undefined ? administrator.run(line) : administrator.kill(line, killAt);
 }

@@ -30,7 +30,7 @@ for (const [engine, maker] of [
       const imported = await cluster.run(['cert', 'ca-import', certificate, key]);
       t.is(imported.code, 0, imported.stderr);
       t.is(/lacks the key usage cRLSign/.test(imported.stderr), maker === 'kubeadm', imported.stderr);
-      t.is((await cluster.run(['apply', '--yes'])).code, 0);
+      t.is((await cluster.run(['apply'])).code, 0);
       const up = await cluster.run(['up', '-d']);
       t.is(up.code, 0, up.stderr);
 

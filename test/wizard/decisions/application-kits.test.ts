@@ -71,7 +71,7 @@ test.serial("an application's settings follow the plan and the password, which i
   writeFileSync(join(dir, 'users/patroni/patroni.password'), `${password}\n`);
   const plan = join(dir, 'quorate.yaml');
   writeFileSync(plan, readFileSync(plan, 'utf8').replace('application: kubernetes', 'application: traefik'));
-  const { stdout, stderr } = await run(t, dir, 'apply --yes --verbose');
+  const { stdout, stderr } = await run(t, dir, 'apply --verbose');
   t.notRegex(stdout + stderr, /secret:/);
   const hosts = readPlan(dir).members.map(({ host, clientPort }) => `${host}:${clientPort}`);
   t.like(parse(read('patroni/patroni-etcd.yml')).etcd3, { password, hosts });

@@ -118,7 +118,6 @@ test('a stopped cluster loses a user only with --yes', async (t) => {
   t.regex(await exits(1, 'init --yes'), /init removes no user; nothing was changed\nhint: .*quorate apply/);
   t.is(read('applied.yaml'), record);
   await exits(0, 'apply --yes');
-  await exits(0, 'up -d');
   await exits(0, 'plan');
 });
 

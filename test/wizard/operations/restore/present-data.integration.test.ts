@@ -35,7 +35,7 @@ for (const engine of bothEngines)
       await root('user', 'revoke-role', 'app', 'writer');
       await runOk('down');
       cluster.writePlan((text) => text.replace('/app/', '/app/a'));
-      await runOk('apply --yes');
+      await runOk('apply');
 
       const said = await runOk(`snapshot restore ${file} --yes`);
       t.is(await root('get', '/app/a'), '/app/a\nsaved\n');

@@ -29,7 +29,7 @@ const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine, count: 3 });
   const follow = async (names: readonly string[], title: string): Promise<void> => {
     const expected = await move(cluster, names);
-    t.is((await cluster.run(['apply', '--yes'])).code, 0, title);
+    t.is((await cluster.run(['apply'])).code, 0, title);
     const up = await cluster.run(['up', '-d']);
     t.is(up.code, 0, `${title}: ${up.stderr}`);
     t.notRegex(up.stderr, /is unavailable/, title);

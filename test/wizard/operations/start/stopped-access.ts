@@ -52,5 +52,5 @@ export type StartedCluster = Awaited<ReturnType<typeof startedCluster>>;
 
 export async function narrowByEdit({ cluster, runOk }: StartedCluster): Promise<void> {
   cluster.writePlan((text) => text.replace('prefix: /app/', 'prefix: /app/own/'));
-  await runOk('apply --yes');
+  await runOk('apply');
 }

@@ -33,7 +33,7 @@ for (const engine of bothEngines) {
     await check('removal', signsInAs('bob'), () => run('user remove bob --yes'));
     await check('password', signsInAs('pat'), async () => {
       rmSync(cluster.at('users/pat/pat.password'));
-      await runOk('apply --yes');
+      await runOk('apply');
     });
     const endsAt = Date.now() + 15_000;
     await runOk(`user grant tom writer --yes --until ${new Date(endsAt).toISOString().replace(/\.\d+/, '')}`);

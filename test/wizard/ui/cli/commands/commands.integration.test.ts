@@ -232,7 +232,7 @@ test('of 10,000 unknown roles, 50 are listed and the rest are counted', async (t
 
 requires('script').test('a command finishes on a terminal that reports no size', async (t) => {
   const { dir } = await plannedCluster(t);
-  const line = `stty size; ${process.execPath} ${main} apply --yes --dir ${dir}`;
+  const line = `stty size; ${process.execPath} ${main} apply --dir ${dir} </dev/null`;
   const { failed, stdout } = await shell(`timeout -s KILL 60 script -qec '${line}' /dev/null`, {
     TERM: 'xterm',
     NO_COLOR: '',
