@@ -29,8 +29,9 @@ function isListed(path: string, changes: readonly Change[]): boolean {
   const setting = /\.(?:settings|Unit|Service)\.(.+)$/.exec(path)?.[1];
   const flag = { 'cluster.cipherSuites': 'cipher-suites', 'cluster.etcdVersion': 'etcd ' }[path] ?? setting;
   return changes.some(
-    ({ subject, effect }) =>
+    ({ subject, effect, outcome }) =>
       subject === path ||
+      (outcome === 'refused' && /\.(removed|replaces)$/.test(subject) && entry?.[1] === 'member') ||
       effect.endsWith(`renamed to ${entry?.[2]}`) ||
       subject === `${entry?.[1]} ${entry?.[2]}` ||
       (flag !== undefined && subject.startsWith(flag)),
@@ -39,7 +40,9 @@ function isListed(path: string, changes: readonly Change[]): boolean {
 
 /** The edits that are refused whatever the state of the cluster is. */
 const isAlwaysRefused = ({ edits }: Row): boolean =>
-  edits.some(({ path }) => /^(revision|members|cluster\.(name|engine|run|instance))$/.test(path));
+  edits.some(({ path }) =>
+    /^(revision|members(.*\.(removed|replaces))?|cluster\.(name|engine|run|instance))$/.test(path),
+  );
 
 function checkRow(t: ExecutionContext, row: Row, base: Plan, plan: Plan): void {
   const title = row.edits.map(({ change, path }) => `${change} ${path}`).join(', ');

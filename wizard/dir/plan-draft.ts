@@ -43,7 +43,8 @@ export interface PlanEditor extends Pick<Session, 'dir' | 'dirState' | 'edited' 
 
 /** The texts after an edit, each with the new revision. */
 interface EditedTexts {
-  readonly revision: number;
+  /** Undefined if only the record changes, which then keeps its revision. */
+  readonly revision: number | undefined;
   /** The plan that the command works with. */
   readonly own: string;
   /** Undefined if the plan file can't take the edit. It then keeps its revision, and so becomes outdated. */
@@ -154,6 +155,10 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const ours = edit(base, before);
   const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dirState, record, written));
   if (ours === base && !mayEditNewer) return { before, plan: before, texts: undefined };
+  if (edited?.isRecord) {
+    const texts = { revision: undefined, own: ours, file: undefined, record: ours };
+    return { before, plan: (await parseOwnPlan(editor, ours)).plan, texts };
+  }
   const revision = Math.max(await latestRevision(dirState, record), revisionOf(written)) + 1;
   const own = withRevision(ours, revision);
   const { plan } = await parseOwnPlan(editor, own).catch((error: unknown) => Promise.reject(explain?.(error) ?? error));

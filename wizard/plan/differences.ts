@@ -57,9 +57,9 @@ function compare(difference: Difference): Difference[] {
 }
 
 /** Leaves out the fields that Quorate maintains, and that ask for no change to the cluster. */
-const declaredBy = ({ revision, awaitsCompaction, members, ...plan }: Plan): object => ({
+const declaredBy = ({ revision, awaitsCompaction, removedMembers, members, ...plan }: Plan): object => ({
   ...plan,
-  members: members.map(({ joins, ...member }) => member),
+  members: members.map(({ joins, removed, replaces, ...member }) => member),
 });
 
 const differencesOf = (before: Plan, after: Plan): readonly Difference[] =>

@@ -80,7 +80,8 @@ export function withMember(text: string, member: NewMember): string {
   const { name, host, peerHost, addresses = [], clientPort, peerPort, ...optional } = member;
   const own = addresses.length === 0 ? {} : { addresses };
   const entry = { name, host, ...(peerHost && { peerHost }), ...own, clientPort, peerPort, ...optional };
-  return withEntries(text, members, [entry]);
+  const old = entriesAt(text, members).find((each) => valueAt(each, 'name') === name);
+  return withEntries(valueAt(old, 'removed') === true ? withoutMember(text, name) : text, members, [entry]);
 }
 
 export const withoutMember = (text: string, name: string): string => withoutEntry(text, members, name);
@@ -89,7 +90,7 @@ export const withoutMember = (text: string, name: string): string => withoutEntr
 export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
   const old = entriesAt(text, members).find((entry) => valueAt(entry, 'name') === name);
   const settings = valueAt(old, 'host') === fields.host ? undefined : (fields.settings ?? valueAt(old, 'settings'));
-  const ofOldHost = { peerHost: undefined, ssh: undefined, listen: undefined, local: undefined };
+  const ofOldHost = { peerHost: undefined, ssh: undefined, listen: undefined, local: undefined, replaces: undefined };
   return withEntryFields(text, members, name, {
     ...ofOldHost,
     ...fields,

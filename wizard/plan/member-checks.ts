@@ -7,6 +7,7 @@ import {
 } from '../util/errors/finding.ts';
 import { pluralize, quoteValue } from '../util/format.ts';
 import { canonicalHost, isIpAddress, isLoopback } from './address.ts';
+import { departureChecks } from './departures.ts';
 import { kubernetesChecks } from './kubernetes-checks.ts';
 import type { PlanCheck, PlanParts } from './parts.ts';
 import { hasPeerNetwork, type Member, metricsPort, peerHostOf } from './plan.ts';
@@ -14,7 +15,8 @@ import { hasPeerNetwork, type Member, metricsPort, peerHostOf } from './plan.ts'
 // Checks that involve several members.
 
 export const memberChecks: readonly PlanCheck[] = [
-  ({ members }) => checkDuplicateNames(members, true),
+  ({ members, removedMembers }) => checkDuplicateNames([...removedMembers, ...members], true),
+  ...departureChecks,
   clashingPorts,
   metricsPorts,
   sharedHosts,

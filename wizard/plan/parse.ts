@@ -1,13 +1,14 @@
 import { memoizeRecent } from '../util/cached.ts';
-import { errorFinding, formatPlanFinding, type PlanFinding } from '../util/errors/finding.ts';
+import { errorFinding, formatPlanFinding, type PlanFinding, type PlanPath } from '../util/errors/finding.ts';
 import { valueAt } from '../util/input.ts';
 import { accessChecks, authorityChecks, userChecks } from './access-checks.ts';
 import { checkCipherSuites } from './cipher-suites.ts';
+import { withoutRemovedEntries } from './departures.ts';
 import { isMapping } from './differences.ts';
 import { checkDuplicateNames, memberChecks } from './member-checks.ts';
 import { findMemberMistakes, type MemberMistake } from './member-mistakes.ts';
 import { checkMlDsa } from './ml-dsa-checks.ts';
-import { extractPlanParts, type PlanCheck } from './parts.ts';
+import { extractPlanParts, type PlanCheck, type PlanParts } from './parts.ts';
 import type { KeyType, Plan } from './plan.ts';
 import { portalChecks } from './portal-check.ts';
 import { runtimeChecks } from './runtime-checks.ts';
@@ -56,6 +57,13 @@ function withKeyType(source: PlanSource, keyType: KeyType): PlanSource {
   return { ...source, value: { ...value, pki: { ...pki, keyType } } };
 }
 
+/** Entries with `removed` shift the positions of the members after them. */
+function pathInFile({ members }: PlanParts, path: PlanPath): PlanPath {
+  const [section, at, ...rest] = path;
+  const entry = section === 'members' && typeof at === 'number' ? members[at] : undefined;
+  return entry === undefined ? path : [...entry.path, ...rest];
+}
+
 /** A plan that commands can work with, although `doctor` may find errors in its members' files. */
 export interface OpenedPlan extends ParsedPlan {
   readonly file: string;
@@ -79,12 +87,16 @@ export function openPlanSource(given: PlanSource, keyType: KeyType = defaultPki.
   const unreadable = versionFinding(source.value);
   if (unreadable !== undefined) throw invalidPlanError(source.file, [source.located(unreadable)]);
   const parts = extractPlanParts(source.value);
-  const { value: plan, warnings } = validateSource(
+  const { value, warnings } = validateSource(
     source,
     planSchema,
     checks.flatMap((check) => check(parts)),
   );
-  const mistakes = findMemberMistakes(plan).map((mistake) => ({ ...mistake, ...source.located(mistake) }));
+  const plan = withoutRemovedEntries(value);
+  const mistakes = findMemberMistakes(plan).map((mistake) => ({
+    ...mistake,
+    ...source.located({ ...mistake, path: pathInFile(parts, mistake.path) }),
+  }));
   const asWarnings = mergeMistakes(mistakes).map((mistake) => ({ ...mistake, severity: 'warning' as const }));
   return { plan, warnings: [...warnings, ...asWarnings], file: source.file, mistakes };
 }
@@ -122,10 +134,17 @@ export function refuseNewMistakes({ plan, warnings, file, mistakes }: OpenedPlan
 export const parsePlanText = (text: string, file: string, keyType?: KeyType): ParsedPlan =>
   refuseNewMistakes(openPlanText(text, file, keyType));
 
+/** Leaves out what a parsed plan has beyond the fields of the file. */
+function withFileFields(value: unknown): unknown {
+  if (!isMapping(value)) return value;
+  const { awaitsCompaction, removedMembers, ...fields } = value;
+  return fields;
+}
+
 /** Like `parsePlanText`, for an already parsed value such as the wizard's answers. */
 export const parsePlan = (value: unknown, name: string, keyType?: KeyType): ParsedPlan =>
-  refuseNewMistakes(openPlanSource(sourceFromValue(value, name), keyType));
+  refuseNewMistakes(openPlanSource(sourceFromValue(withFileFields(value), name), keyType));
 
 /** Like `parsePlan`, for an edit of an existing cluster's plan. */
 export const parseEditedPlan = (edited: unknown, applied: Plan): ParsedPlan =>
-  refuseNewMistakes(openPlanSource(sourceFromValue(edited, 'the plan')), applied);
+  refuseNewMistakes(openPlanSource(sourceFromValue(withFileFields(edited), 'the plan')), applied);

@@ -43,6 +43,7 @@ export interface PlanParts {
   readonly etcdVersion: string | undefined;
   readonly suites: readonly CipherSuite[] | undefined;
   readonly members: readonly AtPath<Member>[];
+  readonly removedMembers: readonly AtPath<Member>[];
   /** The number of members, including invalid ones. */
   readonly memberCount: number;
   readonly pki: Plan['pki'] | undefined;
@@ -82,6 +83,8 @@ export function extractPlanParts(plan: unknown): PlanParts {
   const cluster = valueAt(plan, 'cluster');
   const { name, engine, run, cipherSuites, instance, dataDir, settings, systemd, pod, image, etcdVersion } =
     clusterSchema.shape;
+  const entries = parseValidItems(memberSchema, valueAt(plan, 'members'), ['members']);
+  const removedMembers = entries.filter(({ value }) => value.removed);
   return {
     clusterName: name.safeParse(valueAt(cluster, 'name')).data,
     engine: engine.safeParse(valueAt(cluster, 'engine')).data,
@@ -98,8 +101,9 @@ export function extractPlanParts(plan: unknown): PlanParts {
     systemd: systemd.safeParse(withoutEmptyFields(valueAt(cluster, 'systemd'))).data,
     pod: pod.safeParse(withoutEmptyFields(valueAt(cluster, 'pod'))).data,
     suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,
-    members: parseValidItems(memberSchema, valueAt(plan, 'members'), ['members']),
-    memberCount: list(valueAt(plan, 'members')).length,
+    members: entries.filter(({ value }) => !value.removed),
+    removedMembers,
+    memberCount: list(valueAt(plan, 'members')).length - removedMembers.length,
     pki: pkiSchema.safeParse(valueAt(plan, 'pki') ?? {}).data,
     profiles: parseValidItems(profileSchema, valueAt(plan, 'pki', 'profiles'), ['pki', 'profiles']),
     roles: parseValidItems<Role>(roleSchema, valueAt(access, 'roles'), ['access', 'roles']),

@@ -8,6 +8,8 @@ import { defaultPki, planVersion } from './values.ts';
 export type Plan = DeepReadonly<z.output<typeof planSchema>> & {
   /** No field of the file. Set while members keep their history, because no apply has enabled compaction yet. */
   readonly awaitsCompaction?: true;
+  /** No field of the file. The names of its entries with `removed`, which `members` lacks. */
+  readonly removedMembers?: readonly string[];
 };
 export type Member = Plan['members'][number];
 export type Role = Plan['access']['roles'][number];

@@ -95,6 +95,10 @@ export const memberSchema = z.strictObject({
   systemd: systemdSchema.exactOptional(),
   /** Set for a member that was added to an existing cluster, from which it copies the data. */
   joins: z.literal(true).exactOptional(),
+  /** Asks for the member's removal. A parsed plan has such entries only in `removedMembers`. */
+  removed: z.boolean().exactOptional(),
+  /** The host that the member had before, which is given up with its data. */
+  replaces: stringWithRule(hostRule).exactOptional(),
 });
 
 const permissionSchema = z

@@ -19,6 +19,16 @@ const names: Round = {
   rows: [
     // An old revision of the plan looks the same.
     { edits: [remove('members', 'm3')], outcome: 'refused', says: /member remove m3/ },
+    {
+      edits: [set('members[m2].removed', true), set('members[m3].removed', true)],
+      outcome: 'refused',
+      says: /m2\].removed.* no quorum.*one at a time/s,
+    },
+    {
+      edits: [set('members[m3].host', '192.0.2.8'), set('members[m3].replaces', '192.0.2.7')],
+      outcome: 'refused',
+      says: /m3\].replaces.* not on 192\.0\.2\.7/,
+    },
     { edits: [rename('members', 'm3', 'third')], outcome: 'refused', says: /m3.*member (add|remove|replace)/s },
     {
       edits: [set('members[m3].host', ({ site }) => site.servers[3]?.address)],

@@ -5,7 +5,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { Change } from '../edits/change.ts';
 import { compareAdmins, compareUsersAndRoles, listWatchRestart } from './review/access.ts';
 import { describeField, type ListedChange } from './review/fields.ts';
-import { listAddedMembers, listRestarts } from './review/members.ts';
+import { listAddedMembers, listDepartingMembers, listRestarts } from './review/members.ts';
 import { comparePortals } from './review/portal.ts';
 import { listRefusals } from './review/refusals.ts';
 
@@ -20,6 +20,7 @@ export function listChangesBetween(base: Plan, plan: Plan): readonly Change[] {
     ...compareAdmins(base, plan),
     ...compareUsersAndRoles(base, plan),
     ...comparePortals(base, plan),
+    ...listDepartingMembers(base, plan),
     ...listAddedMembers(base, plan),
     // The start files of another engine or run mode can't be compared.
     ...(refusals.some(({ subject }) => subject.startsWith('cluster.')) ? [] : listRestarts(base, plan)),

@@ -5,6 +5,7 @@ import type { EarlierAccess } from '../../access/live.ts';
 import type { Verification } from '../../access/probes/verification.ts';
 import type { ApplyStep } from '../../artifacts/apply.ts';
 import type { ReleaseOptions } from '../../members/packaging/release.ts';
+import type { Departure } from '../../plan/departures.ts';
 import type { Member } from '../../plan/plan.ts';
 import type { WizardError } from '../../util/errors/errors.ts';
 import type { Change } from '../edits/change.ts';
@@ -33,6 +34,8 @@ export interface MemberObservation extends ListOptions {
   readonly live: LiveMembers;
   /** The members that have to join. */
   readonly added: readonly Member[];
+  /** The members that have to be removed or replaced. */
+  readonly departures: readonly Departure[];
   /** The pending steps that would make DIR's files match the plan. */
   readonly steps: readonly ApplyStep[];
 }

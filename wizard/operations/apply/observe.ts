@@ -12,6 +12,7 @@ import type { Change } from '../edits/change.ts';
 import { findRefusedInputs } from '../edits/inputs.ts';
 import { findMissingMembers, findRefusedEdits } from '../edits/refusals.ts';
 import { findAddedMembers } from '../member-state/added.ts';
+import { findDepartures } from '../member-state/departures.ts';
 import { type LiveMembers, observeLiveMembers, rejectSplitCluster } from '../member-state/live.ts';
 import { observeStage } from '../member-state/stage.ts';
 import type { ListOptions } from './listing.ts';
@@ -65,6 +66,7 @@ export async function observe(
     isIdle: false,
     updater: manualMembers,
     added: [],
+    departures: [],
     steps: [],
     damagedKits: [],
     missingUsers: [],
@@ -83,11 +85,12 @@ export async function observe(
     await checkSettings(workspace);
   }
   const added = await findAddedMembers(workspace, live);
+  const departures = await findDepartures(workspace, live);
   const files = knownSteps === undefined ? await compareFiles(workspace) : { steps: knownSteps };
   const refusedInputs = await findRefusedInputs(workspace, files.steps);
   if (refusedInputs.length > 0) return { observed: empty, refused: refusedInputs };
 
   const updater = isIdle ? manualMembers : await selectUpdater(workspace, live);
   const missingUsers = await usersMissingFromPlan(workspace);
-  return { observed: { ...empty, ...files, isIdle, updater, added, missingUsers }, refused: [] };
+  return { observed: { ...empty, ...files, isIdle, updater, added, departures, missingUsers }, refused: [] };
 }

@@ -11,13 +11,16 @@ import { listEntryOf } from '../../members/client/member-match.ts';
 import { readStage } from '../../members/runtime/stage.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { canonicalHost, hostOfUrl, httpsPortOf, isIpAddress, isLoopback, isUnspecified } from '../../plan/address.ts';
+import { isAheadOf, listDepartures } from '../../plan/departures.ts';
 import type { Member } from '../../plan/plan.ts';
 import { clientUrl } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
+import { command } from '../../util/errors/hints.ts';
 import type { LiveMembers } from '../member-state/live.ts';
 import { observeLiveMembers } from '../member-state/live.ts';
 import type { Change } from './change.ts';
-import { automaticChange } from './change.ts';
+import { automaticChange, refusedChange } from './change.ts';
+import { fieldOf } from './departures.ts';
 import { findMissingMembers, findRefusedEdits, throwRefusals } from './refusals.ts';
 import { listEditedTrust } from './trust.ts';
 
@@ -97,9 +100,13 @@ export async function checkEdits(workspace: Workspace): Promise<readonly string[
   throwRefusals(await findRefusedEdits(workspace));
   await warnOfLockouts(workspace);
   const isManaged = (await workspace.runtime.driver.manager(workspace.dirState)) !== 'user';
-  const applied = (await readAppliedPlan(workspace.dirState))?.members;
+  const applied = await readAppliedPlan(workspace.dirState);
+  const leaving = listDepartures(workspace.plan).filter((each) => applied !== undefined && isAheadOf(applied, each));
+  throwRefusals(
+    leaving.map((each) => refusedChange(fieldOf(each), 'is not applied by this command', command('apply'))),
+  );
   const lacksMember =
-    applied?.some(({ name }) => workspace.plan.members.every((member) => member.name !== name)) ?? true;
+    applied?.members.some(({ name }) => workspace.plan.members.every((member) => member.name !== name)) ?? true;
   if (isManaged && lacksMember) throwRefusals(await findMissingMembers(workspace, await observeLiveMembers(workspace)));
   return usersMissingFromPlan(workspace);
 }

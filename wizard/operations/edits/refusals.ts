@@ -5,6 +5,7 @@ import { listSubfolders } from '#pki';
 import type { DirState } from '../../dir/dir-state.ts';
 import { membersFolder } from '../../dir/layout.ts';
 import { readAppliedPlan } from '../../dir/plan-store.ts';
+import { dataStateAt } from '../../members/engine/data-state.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { openWorkspace } from '../../members/workspace.ts';
@@ -22,9 +23,16 @@ import { type ClusterIdentity, refuseIdentityChanges } from './identity.ts';
 import { findUnpreparedMoves } from './moves.ts';
 import { withWrittenIdentity } from './written-identity.ts';
 
+async function hasOtherEnginesData({ plan, dir, runtime }: Workspace): Promise<boolean> {
+  const { driver } = runtime;
+  if (driver.kind !== 'local') return false;
+  const states = plan.members.map((member) => dataStateAt(plan, driver.data.folder(member, dir)));
+  return (await Promise.all(states)).includes("another engine's");
+}
+
 /**
- * Returns the settings that the cluster was started with and that the plan may no longer change. For stopped local
- * members only the name is fixed, because a snapshot can move their data to another engine or to servers.
+ * Returns the settings that the cluster was started with and that the plan may no longer change. Stopped local members
+ * may move to servers, and get another engine once a restore has replaced their data.
  */
 async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   const { plan, dir, dirState, runtime } = workspace;
@@ -39,7 +47,8 @@ async function readIdentity(workspace: Workspace): Promise<ClusterIdentity> {
   if (!layout.hasMemberFiles || (!runtime.layout.hasMemberFiles && run !== 'local')) return {};
   if ((await driver.foreignMembers(dirState)).length > 0) return {};
   if ((await observeLiveMembers(openWorkspace(workspace, applied))).serving.length > 0) return identity;
-  return driver.kind === 'local' && (await driver.data.hasData(dir)) ? { name } : {};
+  if (driver.kind !== 'local' || !(await driver.data.hasData(dir))) return {};
+  return (await hasOtherEnginesData(workspace)) ? { name, engine } : { name };
 }
 
 export const findIdentityChanges = async (workspace: Workspace): Promise<readonly Change[]> =>
@@ -76,6 +85,9 @@ async function listFormerMembers(plan: Plan, dirState: DirState): Promise<readon
   return members.length === 0 ? [] : runtimeFor({ ...plan, members }).driver.startedMembers(dirState);
 }
 
+export const missingMemberHint = (name: string): string =>
+  `put its entry back; to remove it, give it removed: true, or run ${command('member remove', name)}`;
+
 /**
  * Refuses a plan that lacks a member of the cluster. Such a member is never removed automatically, because an old
  * revision of the plan looks the same as a deliberate deletion.
@@ -86,15 +98,15 @@ export async function findMissingMembers(
 ): Promise<readonly Change[]> {
   const unplanned = list && findMemberDifferences(plan, list).unplanned;
   const names = unplanned?.map(({ name }) => name) ?? (await listFormerMembers(plan, dirState));
-  return names.map((name) => {
-    const hint = runtime.layout.hasMemberFiles
-      ? `put its entry back; to remove it from the cluster and the plan: ${command('member remove', name)}`
-      : unplannedMembersHint(plan);
-    return {
-      ...refusedChange('members', `the cluster has the member ${name}, which the plan lacks`, hint),
-      action: 'remove',
-    };
-  });
+  return names
+    .filter((name) => !plan.removedMembers?.includes(name))
+    .map((name) => {
+      const hint = runtime.layout.hasMemberFiles ? missingMemberHint(name) : unplannedMembersHint(plan);
+      return {
+        ...refusedChange('members', `the cluster has the member ${name}, which the plan lacks`, hint),
+        action: 'remove',
+      };
+    });
 }
 
 /** The edits that no apply makes. */

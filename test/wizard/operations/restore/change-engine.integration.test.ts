@@ -1,4 +1,4 @@
-import { readFileSync, renameSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { EtcdClient } from '#cluster';
 import { runDoctor } from '../../../support/final-checks/doctor.ts';
 import { appliedCluster } from '../../../support/local-cluster.ts';
@@ -31,8 +31,9 @@ requires('etcd', 'etcdctl').test('a snapshot migrates keys and access to the oth
     await run('snapshot', 'save', file);
     await run('down');
     cluster.writePlan((plan) => plan.replace(`engine: ${from}`, `engine: ${to}`));
-    await run('apply');
-    renameSync(cluster.at('data'), cluster.at(`data.${from}`));
+    const refused = await cluster.run(['plan']);
+    t.regex(refused.stdout, /cluster\.engine +can't be changed, because the cluster was started with engine/);
+    t.is(refused.code, 1);
     t.notRegex(await run('snapshot', 'restore', file), /sign in with a password/);
     await run('up', '-d');
     await asApp(async (client) => {

@@ -1,6 +1,7 @@
 // The phase that starts, restarts, upgrades and adds members. How it does that depends on their `MemberUpdater`.
 
 import assert from 'node:assert/strict';
+import { readAppliedPlan } from '../../../dir/plan-store.ts';
 import { matchMembers } from '../../../members/client/member-match.ts';
 import { reopenWorkspace, type Workspace } from '../../../members/workspace.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
@@ -9,7 +10,7 @@ import { automaticChange, type Change, isAutomatic, refusedChange } from '../../
 import { findKitLockouts } from '../../edits/lockouts.ts';
 import { describeImpairment, type LiveMembers } from '../../member-state/live.ts';
 import { prepareAddedMembers } from '../../start/join.ts';
-import { haveHostsSettings, memberSections } from '../members/updater.ts';
+import { haveHostsSettings, joinChange, memberSections } from '../members/updater.ts';
 import type { Observation, Phase } from './phase.ts';
 
 /** Finds what an interrupted or failed membership change left behind: learners, and members that the cluster lacks. */
@@ -43,9 +44,17 @@ function findSilentMembers({ plan }: Workspace, live: LiveMembers): WizardError[
   return [new WizardError('unhealthy', problems.join('; '), { hint: [{ command: ['doctor'] }] })];
 }
 
+/** The hosts can't be compared with a list of members that the cluster does not have yet, so the record stands in. */
+async function listFromPlans({ plan, dirState }: Workspace, { added }: Observation): Promise<readonly Change[]> {
+  const { listRestarts } = await import('../review/members.ts');
+  const restarts = listRestarts((await readAppliedPlan(dirState)) ?? plan, plan);
+  return [...restarts.map(({ fields, ...change }) => change), ...added.map(joinChange)];
+}
+
 export const members: Phase = {
   async list(workspace, observed) {
-    const { live, steps, updater } = observed;
+    const { live, steps, updater, departures } = observed;
+    if (departures.length > 0 && live.list !== undefined) return { changes: await listFromPlans(workspace, observed) };
     const { changes, unknown = [], unverified = [] } = await updater.list(workspace, observed);
     return {
       changes: [
@@ -63,7 +72,7 @@ export const members: Phase = {
     // `deploy` checks the hosts before its own question.
     if (listed === undefined) return;
     const { updater, added, release = {}, allowsDowngrade = false } = listed;
-    await updater.check(workspace, release, allowsDowngrade);
+    if (listed.departures.length === 0) await updater.check(workspace, release, allowsDowngrade);
     await prepareAddedMembers(workspace, added, release);
   },
 

@@ -9,17 +9,19 @@ import { engineFor } from '../../../members/engine/engines.ts';
 import { hostLayoutFor, runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { compareSettings } from '../../../members/runtime/setting-changes.ts';
 import { findPlanField, formatPlannedSetting, formatPresentValue } from '../../../members/runtime/setting-texts.ts';
+import { isAheadOf, isSameHost, listDepartures } from '../../../plan/departures.ts';
 import { entryPath } from '../../../plan/differences.ts';
 import { clientUrl, type Member, type Plan, peerUrl, plannedEtcdVersion, quorumSize } from '../../../plan/plan.ts';
 import { memoizeRecent } from '../../../util/cached.ts';
 import { valueAt } from '../../../util/input.ts';
 import { automaticChange } from '../../edits/change.ts';
+import { describeDeparture, refuseDepartures } from '../../edits/departures.ts';
 import type { ListedChange } from './fields.ts';
-import { membersOnlyIn, runsOnHosts } from './refusals.ts';
+import { deletedMembers, membersOnlyIn, runsOnHosts } from './refusals.ts';
 
 export function listAddedMembers(base: Plan, plan: Plan): readonly ListedChange[] {
   // A new name at the address of a deleted member is a renaming, which is refused.
-  const renamedUrls = membersOnlyIn(base, plan).map(peerUrl);
+  const renamedUrls = deletedMembers(base, plan).map(peerUrl);
   return membersOnlyIn(plan, base)
     .filter((member) => !renamedUrls.includes(peerUrl(member)))
     .map((member) => {
@@ -29,6 +31,13 @@ export function listAddedMembers(base: Plan, plan: Plan): readonly ListedChange[
         fields: [entryPath('members', member.name)],
       };
     });
+}
+
+export function listDepartingMembers(base: Plan, plan: Plan): readonly ListedChange[] {
+  const leaving = listDepartures(plan).filter((departure) => isAheadOf(base, departure));
+  const fields = leaving.flatMap(({ name }) => ['', '.host'].map((field) => entryPath('members', name) + field));
+  const refused = refuseDepartures(base, leaving);
+  return (refused.length > 0 ? refused : leaving.map(describeDeparture)).map((change) => ({ ...change, fields }));
 }
 
 /** Stands for DIR in the settings of local members. */
@@ -64,7 +73,7 @@ interface Cause {
 
 function findCauses(base: Plan, plan: Plan, member: Member): readonly Cause[] {
   const present = base.members.find(({ name }) => name === member.name);
-  if (present === undefined) return [];
+  if (present === undefined || (member.replaces !== undefined && !isSameHost(present.host, member.host))) return [];
   const before = renderStartFiles(base, present);
   const after = renderStartFiles(plan, member);
   const causes = [...after]

@@ -4,9 +4,9 @@ import { otherAccountHint } from '../../../members/runtime/hints.ts';
 import { entryPath } from '../../../plan/differences.ts';
 import { type Member, type Plan, peerUrl } from '../../../plan/plan.ts';
 import { accountField, formatAccount, serviceAccount } from '../../../plan/service-account.ts';
-import { command } from '../../../util/errors/hints.ts';
-import { manualChange, refusedChange } from '../../edits/change.ts';
+import { automaticChange, refusedChange } from '../../edits/change.ts';
 import { refuseIdentityChanges } from '../../edits/identity.ts';
+import { missingMemberHint } from '../../edits/refusals.ts';
 import type { ListedChange } from './fields.ts';
 
 const refuseField = (field: string, effect: string, hint: string): ListedChange => ({
@@ -42,24 +42,26 @@ function checkAccount(base: Plan, plan: Plan): ListedChange[] {
 export const membersOnlyIn = (plan: Plan, other: Plan): readonly Member[] =>
   plan.members.filter(({ name }) => !other.members.some((member) => member.name === name));
 
+/** The members whose entries the plan lacks, not counting those with `removed`. */
+export const deletedMembers = (base: Plan, plan: Plan): readonly Member[] =>
+  membersOnlyIn(base, plan).filter(({ name }) => !plan.removedMembers?.includes(name));
+
 function checkMembers(base: Plan, plan: Plan): ListedChange[] {
-  return membersOnlyIn(base, plan).map((member) => {
+  return deletedMembers(base, plan).map((member) => {
     const path = entryPath('members', member.name);
     const renamed = membersOnlyIn(plan, base).find((each) => peerUrl(each) === peerUrl(member));
-    const hint = `put its entry back; to remove it from the cluster and the plan: ${command('member remove', member.name)}`;
+    const hint = missingMemberHint(member.name);
     if (renamed !== undefined)
       return {
         ...refusedChange(path, `can't be renamed to ${renamed.name}`, hint),
         fields: [path, entryPath('members', renamed.name)],
       };
     // `member remove` raises the revision. If another command has raised it, `apply` refuses the plan.
-    if ((plan.revision ?? 0) > (base.revision ?? 0))
-      return {
-        ...manualChange('member', path, 'has to be out of the cluster', hint),
-        action: 'remove',
-        fields: [path],
-      };
-    return { ...refuseField(path, "can't be removed by an edit of the plan", hint), action: 'remove' };
+    if ((plan.revision ?? 0) > (base.revision ?? 0)) {
+      const effect = 'is deleted; the plan is refused unless a command has removed that member';
+      return { ...automaticChange('member', 'remove', path, effect), fields: [path] };
+    }
+    return { ...refuseField(path, "can't be removed by deleting its entry", hint), action: 'remove' };
   });
 }
 
