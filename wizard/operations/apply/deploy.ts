@@ -7,7 +7,7 @@ import type { ApplyStep } from '../../artifacts/apply.ts';
 import { computePendingSteps } from '../../artifacts/apply.ts';
 import { warnsOfDamagedKits } from '../../artifacts/damaged-kits.ts';
 import { adoptedMembers } from '../../dir/adoption.ts';
-import { withPendingEdits } from '../../dir/plan-store.ts';
+import { listPendingFields, withPendingEdits } from '../../dir/plan-store.ts';
 import { verifyWrites } from '../../members/client/verify-writes.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { reopenWorkspace } from '../../members/workspace.ts';
@@ -22,7 +22,7 @@ import { warnOfDropIns } from '../deploy/deploy.ts';
 import { checkEdits } from '../edits/lockouts.ts';
 import { restoreRecord } from '../migrations/applied-plan.ts';
 import { deployWithTakeover } from '../takeover/takeover.ts';
-import { runPhase, runPhases } from './apply.ts';
+import { phasesOf, runPhase, runPhases } from './apply.ts';
 import type { AuthOptions, BootstrapResult } from './auth-review.ts';
 import { startAuthReview } from './auth-review.ts';
 import type { CheckOptions } from './members/check-first.ts';
@@ -80,6 +80,17 @@ async function previewDeployment(workspace: Workspace, options: DeployPlanOption
 function jobOf({ onlyCertificates, keepAccess }: DeployPlanOptions): Job {
   if (onlyCertificates === true) return 'deploy --certificates';
   return keepAccess ? 'deploy --keep-access' : 'deploy';
+}
+
+/** Lists the edited fields that the phases of a deployment record, and those that it leaves to `apply`. */
+export async function listDeployedEdits(
+  workspace: Workspace,
+): Promise<Readonly<Record<'applied' | 'left', readonly string[]>>> {
+  const phases = [...(await phasesOf('deploy')), portalOnHosts([])];
+  const sections = phases.flatMap(({ records }) => (Array.isArray(records) ? records.flat() : []));
+  const fields = workspace.edited === undefined ? [] : await listPendingFields(workspace);
+  const applied = fields.filter((field) => sections.includes(field.split(/[.[]/)[0]));
+  return { applied, left: fields.filter((field) => !applied.includes(field)) };
 }
 
 /**

@@ -9,7 +9,7 @@ import { hostUpkeepSettings } from '../../../members/runtime/host-upkeep.ts';
 import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
 import { openWorkspace, type Workspace } from '../../../members/workspace.ts';
 import type { DeployPlanOptions } from '../../../operations/apply/deploy.ts';
-import { deployPlan, writeFilesToDeploy } from '../../../operations/apply/deploy.ts';
+import { deployPlan, listDeployedEdits, writeFilesToDeploy } from '../../../operations/apply/deploy.ts';
 import { findOutdatedMembers } from '../../../operations/apply/members/check-first.ts';
 import {
   fetchInstallerReleases,
@@ -100,7 +100,7 @@ async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJs
   refuseMixtures(given, members.length === plan.members.length);
   if (given.recover === true) return deployRecoverCommand(context, given, plan);
   if (given.remove === true) return remove(context, given, workspace, members);
-  const edits = context.edited === undefined ? [] : await listPendingFields(workspace);
+  const { applied: edits, left } = await listDeployedEdits(workspace);
   // Only a dry run reviews the hosts while DIR's files are still outdated.
   let outdated: readonly Member[] = [];
   const options: DeployPlanOptions = {
@@ -125,7 +125,7 @@ async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJs
   };
   if (given.dryRun !== true && given.script === undefined && edits.length > 0) requireTerminalOrYes(context, given);
   if (given.dryRun !== true) terminal.holdMessages();
-  if (given.script === undefined) return deployOverSsh(workspace, options);
+  if (given.script === undefined) return deployOverSsh(workspace, options, left);
   const release = await checkInstallerRelease(workspace, given);
   return writeScripts(context, given, await writeFilesToDeploy(workspace, options), members, release);
 }
@@ -139,13 +139,18 @@ async function checkInstallerRelease(workspace: Workspace, given: Options<'deplo
   return release;
 }
 
-async function deployOverSsh(workspace: Workspace, options: DeployPlanOptions): Promise<CommandResult> {
+async function deployOverSsh(
+  workspace: Workspace,
+  options: DeployPlanOptions,
+  left: readonly string[],
+): Promise<CommandResult> {
   const names = formatNames(await deployPlan(workspace, options));
   if (options.dryRun === true) return {};
   const headline = options.onlyCertificates
     ? `the certificates and the revocation list are up to date on the hosts of ${names}`
     : `${workspace.plan.cluster.name} is healthy: ${names}`;
-  return { summary: { headline } };
+  const notes = left.length === 0 ? [] : [`the edits of ${formatFields(left)} stay pending until ${command('apply')}`];
+  return { summary: { headline, notes } };
 }
 
 function refuseMixtures(given: Options<'deploy'>, isAll: boolean): void {
