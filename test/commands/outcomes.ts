@@ -15,7 +15,9 @@ export interface Snapshot {
 /** By command line. */
 export type Column = ReadonlyMap<string, string>;
 
-const path = new URL('outcomes.txt', import.meta.url);
+/** With a host down, other lines are run, and each builds on those before it. */
+const pathOf = (stage: string): URL =>
+  new URL(stage === 'host down' ? 'outcomes-host-down.txt' : 'outcomes.txt', import.meta.url);
 
 const letterOfFile: Readonly<Record<string, string>> = { 'quorate.yaml': 'P', 'applied.yaml': 'R' };
 
@@ -29,18 +31,19 @@ export function describeOutcome(code: number | null, before: Snapshot, after: Sn
   return `${code} ${[...'PRFSM'].filter((letter) => changed.has(letter)).join('') || '-'}`;
 }
 
-function readColumns(): Map<string, Column> {
+function readColumns(path: URL): Map<string, Column> {
   const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
   const [stages = [], ...rows] = lines.map((line) => line.split(/ {2,}/));
   const columnAt = (at: number): Column => new Map(rows.map((cells) => [cells.at(-1) ?? '', cells[at] ?? '']));
   return new Map(stages.slice(0, -1).map((stage, at) => [stage, columnAt(at)]));
 }
 
-export const readColumn = (stage: string): Column | undefined => readColumns().get(stage);
+export const readColumn = (stage: string): Column | undefined => readColumns(pathOf(stage)).get(stage);
 
 /** Replaces or appends a column. The table gets its lines. */
 export function writeColumn(stage: string, column: Column): void {
-  const columns = [...readColumns().set(stage, column)];
+  const path = pathOf(stage);
+  const columns = [...readColumns(path).set(stage, column)];
   const format = (line: string, cellOf: (name: string, cells: Column) => string): string =>
     `${columns.map(([name, cells]) => cellOf(name, cells).padEnd(Math.max(name.length, 7) + 2)).join('')}${line}\n`;
   const rows = [...column.keys()].map((line) => format(line, (_, cells) => cells.get(line) ?? '?'));

@@ -6,7 +6,7 @@ import { runDoctor } from '../support/final-checks/doctor.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import type { Ended } from '../support/quorate.ts';
 import { commandOf } from './columns.ts';
-import { describeOutcome, readColumn, writeColumn } from './outcomes.ts';
+import { type Column, describeOutcome, readColumn, writeColumn } from './outcomes.ts';
 import { accessRows, clusterRows, hostRows, type Row } from './rows.ts';
 import { adoptedCluster, clusterWithHostDown, ownCluster, type State } from './states.ts';
 
@@ -41,6 +41,11 @@ async function exitCodeOf(state: State, line: string, { code }: Ended): Promise<
   return (await runDoctor((words) => state.run(words.join(' ')), ...options)).code;
 }
 
+function checkColumn(t: ExecutionContext, stage: string, outcomes: Column): void {
+  if (process.env.QUORATE_UPDATE === '1') writeColumn(stage, outcomes);
+  t.deepEqual(outcomes, readColumn(stage));
+}
+
 async function checkCommands(t: ExecutionContext, stage: string, state: State): Promise<void> {
   const outcomes = new Map<string, string>();
   const problems: string[] = [];
@@ -67,8 +72,7 @@ async function checkCommands(t: ExecutionContext, stage: string, state: State): 
     if (code !== 0 && !isTooEarly && !namesSteps && /^error: /m.test(stderr) && !reportsProblems.test(suggested))
       problems.push(`${line} suggests ${suggested}: ${stderr}`);
   }
-  if (process.env.QUORATE_UPDATE === '1') writeColumn(stage, outcomes);
-  t.deepEqual(outcomes, readColumn(stage));
+  checkColumn(t, stage, outcomes);
   t.not(suggestions, 0);
   t.is(problems.join('\n'), '');
 }
@@ -94,17 +98,21 @@ for (const [stage, create] of Object.entries(stages))
     },
   );
 
-onServersWith('etcd').serial('each command does its job, or says why not, while a host is down', async (t) => {
+onServersWith('etcd').serial('each command has its exit code and effect while a host is down', async (t) => {
   endsBroken(t, 'a host stays down');
   // Each attempt to reach that host takes seconds, so one row per command has to do.
   const all = [...rows, ...hostRows];
   const firsts = all.filter((row) => all.find((other) => commandOf(other) === commandOf(row)) === row);
   const state = await clusterWithHostDown(t);
+  const outcomes = new Map<string, string>();
   const problems: string[] = [];
   for (const { line } of firsts) {
+    const before = await state.observe();
     const result = await state.run(line);
+    outcomes.set(line, describeOutcome(result.code, before, await state.observe()));
     const problem = findProblem(line, result);
     if (problem !== undefined) problems.push(`${line}: ${problem}: ${result.stderr}`);
   }
+  checkColumn(t, 'host down', outcomes);
   t.is(problems.join('\n'), '');
 });

@@ -140,7 +140,7 @@ export async function adoptedCluster(t: ExecutionContext, setup: Partial<Setup>)
 }
 
 /** Three hosts with etcd, of which the last is powered off. */
-export async function clusterWithHostDown(t: ExecutionContext): Promise<Pick<State, 'run'>> {
+export async function clusterWithHostDown(t: ExecutionContext): Promise<Omit<State, 'reset'>> {
   const booted = await bootServers(t, 3);
   const network = withCommandHost(t, booted);
   const { dir } = await folderWithPlan(t, network, { engine: 'etcd' });
@@ -153,5 +153,5 @@ export async function clusterWithHostDown(t: ExecutionContext): Promise<Pick<Sta
     request,
   ]);
   await booted.servers[2].stop();
-  return { run };
+  return { run, observe: () => observeDir(dir) };
 }
