@@ -130,6 +130,7 @@ fetch_kit() {
 }
 
 # Nothing runs before the last line, so an incomplete download does nothing.
+# This function must not return, because the invitation's command appends `exit 1` to the script.
 main() {
   mode=script state=open folder=
   require_tools curl openssl tar

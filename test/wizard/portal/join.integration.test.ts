@@ -102,6 +102,8 @@ requires('etcdctl', 'curl', 'openssl', 'script').test('a user can join with only
     join(folder, 'ann.crt'),
     join(folder, 'ann.crt'),
   ]);
+  await portal.stop();
+  t.true((await shell(terminal)).failed, 'the line fails while the portal is down');
 });
 
 requires('etcdctl').test('join rejects a wrong code, a used invitation and a portal with another key', async (t) => {

@@ -46,6 +46,9 @@ export const joinScript = (
 /**
  * Returns the shell command that accepts an invitation on a machine without Quorate. It passes -f to curl, so that an
  * error page is not run as a script.
+ *
+ * A pipeline has the exit code of its last command, and sh exits with 0 on empty input. curl writes the text of -w also
+ * after a failure, so sh then exits with 1. The complete script never reaches that text.
  */
 export const joinCommandLine = (portal: PortalAddress, id: string): string =>
-  `curl ${curlOptions(portal).replace('-', '-f')} ${quoteShellIfNeeded(`${portal.url}/join/${id}/script`)} | sh`;
+  `curl ${curlOptions(portal).replace('-', '-f')} -w '\\nexit 1' ${quoteShellIfNeeded(`${portal.url}/join/${id}/script`)} | sh`;

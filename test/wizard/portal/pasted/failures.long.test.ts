@@ -85,6 +85,8 @@ serial('each script names a portal that is down, and the curl line continues wit
 
   await portal.stop();
   t.teardown(() => portal.restart());
+  for (const shell of ['dash', 'bash', 'zsh', 'fish', 'busybox'] as const)
+    t.regex(await paste(`${terminal} || echo failed`, { ...asScript, shell }), /^curl: \(7\) .*\nfailed\n$/, shell);
   for (const line of ['sh dan/renew.sh', 'pwsh -NoProfile -File dan/renew-kit.ps1'])
     t.regex(await paste(line, asScript), new RegExp(`^${isDown}`));
   await t.throwsAsync(canRenew({ name: 'dan', folder: join(asScript.home, 'dan') }), { message: /does not respond/ });
