@@ -15,7 +15,7 @@ export { templateFile } from './files.ts';
 export { type HostRunMode, type HostScript, hostScript } from './host-scripts.ts';
 export { type InstalledFile, type InstallSteps, installGuide } from './install-guide.ts';
 export { installerText } from './installer.ts';
-export { type Kit, kitReadme } from './kit.ts';
+export { type Kit, kitReadme, updateKitReadme } from './kit.ts';
 export {
   etcdctlSources,
   type KitShell,

@@ -45,15 +45,33 @@ const commands = (...lines: readonly string[]): string =>
     .map((line) => `    ${line}`)
     .join('\n');
 
-const permissionText = ({ isRoot, permissions }: Kit): string => {
+/** The line above the list that renewals replace. kit/renew.sh and kit/renew-kit.ps1 look for the same text. */
+const accessLabel = 'Your access, which each renewal updates:';
+
+const isUpdatedByRenewals = ({ renews, signInAgain }: Kit): boolean => renews === true && signInAgain === undefined;
+
+const accessList = (lines: readonly string[]): string =>
+  `${accessLabel}\n\n${(lines.length === 0 ? ['no permissions'] : lines).map((line) => `- ${line}`).join('\n')}`;
+
+/**
+ * Updates the permissions and the test command in the README of a kit from the portal, as kit/renew.sh does.
+ * Users paste the README's commands, so a command that could do more than list keys is not accepted from the portal.
+ */
+export function updateKitReadme(readme: string, access: readonly string[], test: string): string {
+  const isPlain = /^etcdctl get --keys-only( --limit=5 --prefix)? [\w/][\w/.-]*$/.test(test);
+  const lines = access.map((line) => line.replace(/\p{Cc}/gu, ''));
+  return readme
+    .replace(/(?<=^ {4}.*)etcdctl (get --keys-only .*|endpoint health)/gm, isPlain ? test : kitTestCommand(undefined))
+    .replace(new RegExp(`^${accessLabel}(\\s*\\n- .*)*`, 'm'), () => accessList(lines));
+}
+
+const permissionText = (kit: Kit): string => {
+  const { isRoot, permissions } = kit;
+  if (isUpdatedByRenewals(kit)) return accessList(permissions);
   if (isRoot) return 'You are the administrator: you can read and write all keys, and manage users, roles and members.';
   if (permissions.length === 0) return 'You can sign in, but you have no permissions until you are given a role.';
   return `With this client kit, you can\n\n${permissions.map((permission) => `- ${permission}`).join('\n')}`;
 };
-
-const laterPermissionsText = `
-
-This and the test command below date from when the kit was issued. ${markdownCode('sh renew.sh')} prints your current permissions.`;
 
 function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
   if (needsPassword !== true) return [];
@@ -63,6 +81,11 @@ function powerShellLogin({ user, needsPassword }: Kit): readonly string[] {
 
 const testCommand = ({ isRoot, example }: Kit, shell: KitShell): string =>
   isRoot ? 'etcdctl endpoint status -w table' : kitTestCommand(example, shell);
+
+function emptyOutputText(kit: Kit): string {
+  if (isUpdatedByRenewals(kit)) return ' The output may be empty.';
+  return kit.example === undefined ? '' : ' The output is empty if there are no such keys yet.';
+}
 
 function singleEndpointText(kit: Kit): string {
   const [endpoint = ''] = kit.endpoints;
@@ -138,7 +161,7 @@ Earlier builds of etcdctl and browsers can't connect.`;
 export function kitReadme(kit: Kit): string {
   return `# ${escapeMarkdown(kit.user)} on ${escapeMarkdown(kit.cluster)}
 
-${permissionText(kit)}${kit.renews === true && kit.signInAgain === undefined ? laterPermissionsText : ''}
+${permissionText(kit)}
 
 ${applicationSection(kit)}## Connect with etcdctl
 
@@ -146,7 +169,7 @@ ${kit.keyIsElsewhere ? 'Copy your private key into this folder first. ' : ''}Ope
 
 ${commands(loadKitLine('.', kit.loaderFile ?? `${kit.user}.env`), testCommand(kit, 'sh'))}
 
-The kit works if this prints no error.${kit.example === undefined ? '' : ' The output is empty if there are no such keys yet.'}
+The kit works if this prints no error.${emptyOutputText(kit)}
 
 ${kit.needsMlDsa ? mlDsaText : etcdctlText}
 

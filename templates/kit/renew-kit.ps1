@@ -101,6 +101,17 @@ function Get-Update($newKey) {
   $update
 }
 
+# Returns the README with the present permissions and test command.
+# Users paste its commands, so a command that could do more than list keys is not accepted.
+function Get-Readme($text, $update) {
+  $check = 'etcdctl endpoint health'
+  if ($update.test -cmatch '^etcdctl get --keys-only( --limit=5 --prefix)? [A-Za-z0-9_/][A-Za-z0-9_/.-]*\z') { $check = $update.test }
+  $lines = @($update.access -split "`n" -replace '\p{Cc}' | Where-Object { $_ })
+  if (-not $lines) { $lines = @('no permissions') }
+  $text = $text -creplace '(?m)(?<=^ {4}.*)etcdctl (get --keys-only [^\r\n]*|endpoint health)', $check
+  $text -creplace '(?m)(?<=^Your access, which each renewal updates:)(\s*\n- [^\r\n]*)*', ("`n`n- " + ($lines -join "`n- ")).Replace('$', '$$')
+}
+
 # All files are prepared first, and the certificate is replaced last: a renewal that was interrupted is still due.
 function Install-Update($update) {
   if ($update.endpoints -cnotmatch '^[\w.:\[\]/,-]+\z' -or -not (Test-Address $update.portal)) { throw 'the portal sent invalid addresses' }
@@ -109,6 +120,7 @@ function Install-Update($update) {
     $pattern = '(?m)(?<=^ *(export ETCDCTL_ENDPOINTS=|\$env:ETCDCTL_ENDPOINTS = ))\S+(?=\r?$)'
     $files[$file] = [IO.File]::ReadAllText($file) -replace $pattern, "'$($update.endpoints)'"
   }
+  if ($files.Contains('README.md')) { $files['README.md'] = Get-Readme $files['README.md'] $update }
   $files["$name.crt"] = $update.certificate
   foreach ($file in $files.Keys) { [IO.File]::WriteAllText("$file.new", $files[$file], $utf8) }
   foreach ($file in $files.Keys) { [IO.File]::Replace("$file.new", $file, [NullString]::Value) }

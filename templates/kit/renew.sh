@@ -303,6 +303,20 @@ fetch_update() {
   fi
 }
 
+# Updates the permissions and the test command in the prepared README.
+# Users paste its commands, so a command that could do more than list keys is not accepted.
+update_readme() {
+  label='^Your access, which each renewal updates:'
+  plain='^etcdctl get --keys-only( --limit=5 --prefix)? [A-Za-z0-9_/][A-Za-z0-9_/.-]*$'
+  check=$(field test | LC_ALL=C tr -c ' -~' '?' | LC_ALL=C grep -E "$plain") || check='etcdctl endpoint health'
+  lines=$(field access | LC_ALL=C tr -d '\000-\011\013-\037')
+  printf '\n%s\n\n' "${lines:-no permissions}" | LC_ALL=C sed 's/^./- &/' >"$work/access"
+  LC_ALL=C sed -e "/$label/r $work/access" -e "/$label/,/^## /{" -e '/^- /d' -e '/^[[:space:]]*$/d' -e '}' \
+    -e "s|^\(    .*\)etcdctl get --keys-only .*|\1$check|" -e "s|^\(    .*\)etcdctl endpoint health|\1$check|" \
+    "$work/new/README.md" >"$work/readme"
+  cat "$work/readme" >"$work/new/README.md"
+}
+
 # All files are prepared first, and the certificate is renamed last: a renewal that was interrupted is still due.
 install_update() {
   endpoints=$(field endpoints)
@@ -322,6 +336,7 @@ install_update() {
     sed -e "s|^\( *export ETCDCTL_ENDPOINTS=\).*|\1'$endpoints'|" \
       -e "s|^\( *[$]env:ETCDCTL_ENDPOINTS = \)'[^']*'\([[:space:]]*\)$|\1'$endpoints'\2|" "./$file" >"$work/new/$file"
   done
+  [ ! -f README.md ] || update_readme
   trap '' HUP INT TERM
   mv -f "$work/new/"* .
   mv -f "$work/certificate" "./$name.crt"

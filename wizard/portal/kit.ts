@@ -23,6 +23,8 @@ interface Holder {
   readonly name: string;
   readonly isRoot: boolean;
   readonly rights: EffectivePermissions;
+  /** The end dates of the user's roles, in words. */
+  readonly ends: readonly string[];
   readonly renews: boolean;
   /** When the user has to sign in again, if their provider allows no renewal. */
   readonly signInBy: string | undefined;
@@ -44,15 +46,20 @@ export const describeAccess = ({
   readonly ends: readonly string[];
 }): readonly string[] => [...describePermissions(rights), ...ends];
 
+/** The key or prefix with which a user tests their kit. */
+export const exampleFor = ({ isRoot, rights }: Pick<Holder, 'isRoot' | 'rights'>): Kit['example'] =>
+  isRoot ? undefined : readableExample(rights);
+
 /**
  * Renders the files of a client kit that works in whichever folder it is unpacked. The private key is not among them,
  * because only the user has it.
  */
 export function renderKitFiles(
   { settings, contact, signingKeys }: PortalFiles,
-  { name, isRoot, rights, renews, signInBy, portalKeyType }: Holder,
+  { name, isRoot, rights, ends, renews, signInBy, portalKeyType }: Holder,
 ) {
-  const example = isRoot ? undefined : readableExample(rights);
+  const example = exampleFor({ isRoot, rights });
+  const isUpdated = renews && signInBy === undefined;
   const kit: Kit = {
     user: name,
     cluster: settings.cluster,
@@ -64,8 +71,9 @@ export function renderKitFiles(
     keyIsElsewhere: false,
     renews,
     ...(signInBy !== undefined && { signInAgain: `sign in again at ${contact.url}/ by ${signInBy}` }),
-    permissions: describePermissions(rights),
-    isRoot,
+    permissions: isUpdated ? describeAccess({ rights, ends }) : describePermissions(rights),
+    // A user can lose the role root, and a renewal could not remove the README's commands for root.
+    isRoot: isRoot && !isUpdated,
     ...(example === undefined ? {} : { example }),
   };
   // A kit that can't be renewed has the scripts too, because they revoke the kit that it replaces.

@@ -92,6 +92,8 @@ export interface KitUpdate {
   readonly portal: string;
   /** The user's permissions and their end dates, a line for each. */
   readonly access: string;
+  /** A command that works with these permissions, for the kit's README. */
+  readonly test?: string;
   /** Asks the kit to renew once more, with a new key of this type. */
   readonly newKeyType?: string;
   /** In the response to a new key: the kit's next portal.pub. */
@@ -132,6 +134,7 @@ export function verifyResponse(
     endpoints: field('endpoints'),
     portal: field('portal'),
     access: field('access'),
+    test: field('test'),
     newKeyType: field('newKeyType'),
     newPortalKey: field('newPortalKey'),
     key,

@@ -3,6 +3,7 @@ import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync
 import { join } from 'node:path';
 import { dayMs, defaultKeyType } from '#pki';
 import { sendPortalRequest } from '../../../wizard/portal/client/http.ts';
+import { deviceKeyTypeOf } from '../../../wizard/portal/device-keys.ts';
 import {
   noncePath,
   renewalRequestText,
@@ -14,7 +15,7 @@ import { testEngine } from '../../support/engines.ts';
 import { rootClient } from '../../support/local-cluster.ts';
 import { quorate, runHere } from '../../support/quorate.ts';
 import { requires } from '../../support/required-tools.ts';
-import { shell } from '../../support/shell.ts';
+import { inKit, shell } from '../../support/shell.ts';
 import { eventually } from '../../support/wait.ts';
 import { localCertificate } from './company-ca.ts';
 import { portalHere } from './here.ts';
@@ -164,6 +165,48 @@ requires(...tools, 'pwsh').test(
     }
   },
 );
+
+requires(...tools, 'pwsh').test("every client keeps the README's permissions and test command current", async (t) => {
+  const here = await portalHere(t);
+  const run = (line: string) => runOk(t, here.cluster, ...line.split(' '), '--yes');
+  const ann = await inviteAndJoin(t, here, 'ann');
+  const issued = fileOf(ann, 'README.md');
+  const clients = [
+    () => shell(`sh ${ann.folder}/renew.sh`),
+    () => shell(`pwsh -NoProfile -File ${ann.folder}/renew-kit.ps1`),
+    () => runHere(['user', 'renew', ann.folder]),
+  ];
+  async function expectReadme(before: string, access: string, test: string): Promise<string> {
+    const expected = issued
+      .replace('read and write keys that begin with /app/', () => access)
+      .replaceAll('etcdctl get --keys-only --limit=5 --prefix /app/', test);
+    for (const renew of clients) {
+      writeFileSync(join(ann.folder, 'README.md'), before);
+      const { stderr } = await renew();
+      t.is(fileOf(ann, 'README.md'), expected, stderr);
+    }
+    t.false((await inKit(ann.folder, 'ann', test)).failed);
+    return expected;
+  }
+  await run('role add shop --read /shop/');
+  await run('user grant ann shop --until 2099-02-15T00:30Z');
+  await run('user revoke ann writer');
+  const shop = 'read keys that begin with /shop/\n- the role shop lasts until 2099-02-15 00:30 UTC';
+  const changed = await expectReadme(issued, shop, 'etcdctl get --keys-only --limit=5 --prefix /shop/');
+
+  // A compromised portal signs anything, but users paste the commands of the README.
+  const { renewals, files } = here.portal;
+  const sign = (access: string, test: string): void => {
+    const update = { certificate: fileOf(ann, 'ann.crt'), ca: fileOf(ann, 'ca.crt'), portal: here.url, access, test };
+    const endpoints = files.settings.endpoints.join(',');
+    renewals.renewSigned = async ({ challenge }) =>
+      signResponse({ ...update, endpoints }, challenge, files.signingKeys[deviceKeyTypeOf(files.authority)]);
+  };
+  sign('ä $& \\1\u001b\n    touch run', 'etcdctl get --keys-only a\ntouch run');
+  const hostile = await expectReadme(changed, 'ä $& \\1\n-     touch run', 'etcdctl endpoint health');
+  sign('', 'etcdctl get --keys-only a;touch run');
+  await expectReadme(hostile, 'no permissions', 'etcdctl endpoint health');
+});
 
 requires(...tools, ...(engine === 'etcd' ? ['etcd'] : [])).test(
   `${engine}: devices, links and grants end one by one, also after a restore`,

@@ -15,7 +15,7 @@ import {
   readTextIfPresent,
   renewalTime,
 } from '#pki';
-import { quoteShellIfNeeded } from '#templates';
+import { quoteShellIfNeeded, updateKitReadme } from '#templates';
 import { type PortalAddress, parsePortalAddress, portalLink } from '../../operations/portal/contact.ts';
 import { findKit, type KitFolder } from '../../operations/users/kit-folder.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -36,6 +36,8 @@ import { finishKeyReplacement, replaceKitKey } from './replace-key.ts';
 
 /** Validates endpoints strictly, because they are written into files that a shell sources. */
 const endpointsPattern = /^https:\/\/[\w.:[\]-]+(,https:\/\/[\w.:[\]-]+)*$/;
+
+const accessLines = ({ access }: KitUpdate): readonly string[] => access.split('\n').filter(Boolean);
 
 /** Where the kit in a folder is renewed; undefined if it is not from a portal. */
 export async function readKitPortal(folder: string): Promise<PortalAddress | undefined> {
@@ -64,7 +66,7 @@ export async function renewKit(
   const { notAfter } = parseCertificate(files.get(kit.certificate) ?? '', `the response of ${target.url}`);
   for (const [path, content] of files)
     if (path === kit.certificate || (await readTextIfPresent(path)) !== content) await updateKitFile(path, content);
-  const access = update.access.split('\n').filter(Boolean);
+  const access = accessLines(update);
   const newKeyType = update.newKeyType ?? '';
   return { notAfter: isDeviceKeyType(newKeyType) ? await moveToKeyType(kit, target, newKeyType) : notAfter, access };
 }
@@ -143,6 +145,9 @@ async function filesAfter(
     const setting = /^( *export ETCDCTL_ENDPOINTS=| *\$env:ETCDCTL_ENDPOINTS = )\S+$/gm;
     if (text !== undefined) files.set(path, text.replace(setting, `$1'${update.endpoints}'`));
   }
+  const readmePath = join(folder, 'README.md');
+  const readme = files.get(readmePath);
+  if (readme !== undefined) files.set(readmePath, updateKitReadme(readme, accessLines(update), update.test ?? ''));
   // The scripts come from this installation, so that the portal can't send code.
   for (const [file, script] of Object.entries(renewalScripts()))
     if (!(await readTextIfPresent(join(folder, file)))?.includes(signedRenewalPath))
