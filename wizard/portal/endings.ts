@@ -47,6 +47,7 @@ export const endings = {
     },
     revoked: { what: revoked, hint: 'ask them for an invitation' },
     withdrawn: { what: 'an administrator has withdrawn the approval of your request', hint: rejectedHint },
+    retracted: { what: 'you have withdrawn your request', hint: 'you can correct it, and send it again' },
     unknown: { what: 'the portal no longer has your request', hint: 'it may have expired; you can send a new one' },
   },
   'sign-in': {

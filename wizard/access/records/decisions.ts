@@ -69,8 +69,11 @@ export function currentInvitations(
   return applyDecisions(invitations, history).map((each) => (isUsed(each) ? { ...each, state: 'joined' } : each));
 }
 
-export const isPending = ({ state, ends, tries }: InvitationWithId, now: Date): boolean =>
-  state !== 'joined' && (state !== 'open' || tries < maxCodeTries) && Date.parse(ends) > now.getTime();
+export const isPending = ({ state, ends, tries, retracted }: InvitationWithId, now: Date): boolean =>
+  retracted !== true &&
+  state !== 'joined' &&
+  (state !== 'open' || tries < maxCodeTries) &&
+  Date.parse(ends) > now.getTime();
 
 export const isAwaitingApproval = (invitation: InvitationWithId, now: Date): boolean =>
   invitation.state === 'waiting' && isPending(invitation, now);

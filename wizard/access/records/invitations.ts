@@ -56,6 +56,8 @@ const invitationSchema = z.object({
   /** How the invitation was created: `request`, `sign-in` or `token`. Absent if an administrator created it. */
   method: z.string().optional(),
   request: requestSchema.optional(),
+  /** Set if the sender of an access request has withdrawn it. `ends` is then the time of the withdrawal. */
+  retracted: z.boolean().optional(),
   deviceName: z.string().optional(),
   /** False if its certificate can't be renewed. */
   renewable: z.boolean().optional(),

@@ -33,7 +33,7 @@ interface Progress {
   readonly id: string;
   readonly ticket: string;
   readonly keys: KeyPair | { readonly publicKey: string; readonly encrypted: EncryptedKey };
-  /** For an access request, the name and role that the portal has recorded. */
+  /** For an access request, its fields as the portal has recorded them. */
   readonly requested?: { readonly name: string; readonly role: string };
 }
 
@@ -135,30 +135,55 @@ async function attempt(button: HTMLButtonElement, work: () => Promise<void>): Pr
   button.disabled = false;
 }
 
+/** Ends the pause between two polls. */
+let pollNow = (): void => {};
+
 /** Polls until an administrator has decided, and keeps polling while the portal is down. */
 async function awaitKit({ id, ticket, keys }: Progress): Promise<Kit> {
-  for (;;) {
+  for (let hasFailed = false; ;) {
     try {
       const body = { ticket, key: keys.publicKey, device: deviceName() };
       const joined = await post<Kit | { readonly waiting: string }>(`${base}/join/${id}/certificate`, body);
-      setElementText('#problem', '');
+      // The error of a withdrawal stays for as long as the request waits.
+      if (hasFailed || 'files' in joined) setElementText('#problem', '');
+      hasFailed = false;
       if ('files' in joined) return joined;
       setElementText('[data-fingerprint]', joined.waiting);
       if (requireElement('#waiting').hidden) show('waiting');
     } catch (error) {
       if (error instanceof PortalRejectionError) throw error;
       showError(error);
+      hasFailed = true;
     }
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
+    await new Promise<void>((resolve) => {
+      pollNow = resolve;
+      setTimeout(resolve, pollMs);
+    });
   }
+}
+
+function fillForm(fields: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(fields)) {
+    const field = requireElement<HTMLInputElement>(`#${name}`);
+    field.value = value;
+    field.dispatchEvent(new Event('change'));
+  }
+}
+
+/** Shows what was requested, and offers to withdraw it. The next poll then shows the form again, with its values. */
+function presentRequest({ id, ticket }: Progress, requested: NonNullable<Progress['requested']>): void {
+  setElementText('[data-requested]', `You have requested the role ${requested.role} as ${requested.name}.`);
+  fillForm(requested);
+  const button = requireElement<HTMLButtonElement>('#withdraw');
+  button.onclick = () =>
+    void attempt(button, () => post<void>(`${base}/join/${id}/withdrawal`, { ticket }).finally(() => pollNow()));
 }
 
 async function complete(progress: Progress): Promise<void> {
   const { id, ticket, keys, requested } = progress;
   unfinished.write(progress);
   lastRejection.write(null);
-  if (requested !== undefined)
-    setElementText('[data-requested]', `You have requested the role ${requested.role} as ${requested.name}.`);
+  if (requested !== undefined) presentRequest(progress, requested);
   let kit: Kit;
   let privateKey: string;
   try {
@@ -246,7 +271,7 @@ async function sendRequest(): Promise<void> {
       throw error;
     },
   );
-  await complete({ id, ticket, keys, requested: { name, role } });
+  await complete({ id, ticket, keys, requested: { ...fields, name, role } });
 }
 
 /** Continues where the page was before a reload, or where another tab is. */
@@ -255,8 +280,7 @@ function resume(): void {
   const button = requireElement<HTMLButtonElement>('form button');
   if (progress !== undefined) void attempt(button, () => complete(progress));
   else if (unconfirmed !== null && 'fields' in unconfirmed) {
-    for (const [name, value] of Object.entries(unconfirmed.fields))
-      requireElement<HTMLInputElement>(`#${name}`).value = value;
+    fillForm(unconfirmed.fields);
     void attempt(button, sendRequest);
   } else if (way === 'sign-in') form.requestSubmit();
   else if (way === 'request' && rejection !== null) showEnding(rejection);

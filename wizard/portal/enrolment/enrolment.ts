@@ -21,6 +21,7 @@ import { describeAccess, renderKitFiles } from '../kit.ts';
 import { describeLastRequest } from '../request-state.ts';
 import { InvitationMethod, type InvitationProof, requireInvitation, wayOf } from './invitation.ts';
 import type { Admission } from './method.ts';
+import { retractRequest } from './retraction.ts';
 import { SerialQueue } from './serial-queue.ts';
 import { withOnlyTicket, withTicket } from './tickets.ts';
 
@@ -189,6 +190,20 @@ export class Enrolment {
     const { name, method } = await this.#invitations.authorize({ id, ticket });
     if (method !== 'sign-in') throw wrongProofError(`${name} has not signed in`);
     return name;
+  }
+
+  /**
+   * Withdraws a newcomer's request for the holder of its ticket. It can be repeated.
+   * @throws {@link WizardError} `not-invited`, `busy`
+   */
+  retract(id: string, ticket: string): Promise<void> {
+    return this.turns.take(async () => {
+      try {
+        await retractRequest(this.#context, await this.#invitations.authorize({ id, ticket }));
+      } catch (error) {
+        if (!(error instanceof EnrolmentError) || error.details.ending !== 'retracted') throw error;
+      }
+    });
   }
 
   /** Like `certify`, for the holder of a link. */

@@ -135,6 +135,7 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
       throw (
         decisionError(history.events, id) ?? endedError(way, 'withdrawn', `the invitation of ${name} was withdrawn`)
       );
+    if (admission.retracted === true) throw endedError(way, 'retracted', `${name} has withdrawn the request`);
     if (predatesRemoval(admission, await register.revocations()))
       throw endedError(way, 'removed', `${name} was removed`);
     if (Date.parse(ends) <= now().getTime())

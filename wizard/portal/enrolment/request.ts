@@ -17,6 +17,7 @@ import type { RoleRequest } from '../signed-renewal.ts';
 import { deviceNameOf, type NewDevice, publicKeyPem, readPublicKey, sanitizeText } from './enrolment.ts';
 import { decisionError } from './invitation.ts';
 import { type Admission, admit, type EnrolmentMethod } from './method.ts';
+import { refuseRetractedKey } from './retraction.ts';
 import type { SerialQueue } from './serial-queue.ts';
 
 export const maxReasonLength = 500;
@@ -150,6 +151,7 @@ export class AccessRequestMethod implements EnrolmentMethod<AccessRequest> {
     const key = readPublicKey(request.key);
     context.files.authority.checkKey(key);
     await refuseRevokedKey(context, name, key);
+    await refuseRetractedKey(context, name, publicKeyPem(key));
     await this.#checkName(name);
     checkRoom(await this.#openRequests(), name);
     const device = { key: publicKeyPem(key), deviceName: deviceNameOf(request), ticket: hashTicket(secret) };

@@ -98,6 +98,7 @@ function describeChange(
 ): string | undefined {
   if (invitation?.state === 'joined')
     return `${invitation.name} has already joined, and the page has the command that revokes the device`;
+  if (invitation?.retracted === true) return `${invitation.name} has withdrawn the request`;
   const outcome = findOutcome(history, id);
   const last = outcome && (findNextInvitation(history, outcome) ?? outcome);
   return last && `${last.user}: ${last === outcome ? describeEvent(last) : 'invited again'}, by ${last.by}`;

@@ -110,7 +110,8 @@ const laterSteps = (files: PortalFiles, way: Way): Markup => html`<section id="w
 <p>They will ask you for the fingerprint of your key:</p>
 <p><strong><code data-fingerprint></code></strong></p>
 ${contactLine(files)}
-<p class="quiet">This page continues automatically. You can close it, and open it again in this browser.${way === 'request' ? ' To correct or withdraw your request, ask an administrator to reject it.' : ''}</p>
+<p class="quiet">This page continues automatically. You can close it, and open it again in this browser.</p>
+${way === 'request' ? html`<p class="actions"><button type="button" id="withdraw" class="plain">Withdraw or correct my request</button></p>` : ''}
 </section>
 ${endedSection(files, way)}
 ${installSection(files)}

@@ -104,8 +104,9 @@ ${request === undefined ? '' : endDateField(view, request, present)}
 }
 
 function expiredRequests(view: AdminView): Markup | '' {
-  const lines = view.invitations.flatMap(({ name, state, request, ends }) =>
+  const lines = view.invitations.flatMap(({ name, state, request, ends, retracted }) =>
     request !== undefined &&
+    retracted !== true &&
     state === 'waiting' &&
     Date.parse(ends) <= view.now.getTime() &&
     matches(view, [name, request.role, request.reason])

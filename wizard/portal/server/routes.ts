@@ -165,6 +165,10 @@ export const routes: Routes = {
   'POST /join/*/offer': offerAsText,
   'POST /join/*/certificate': async (request) => jsonResponse(await join(request)),
   'POST /join/*/kit': async (request) => joinedArchive(await join(request)),
+  'POST /join/*/withdrawal': async ({ portal, id, body }) => {
+    await portal.enrolment.retract(id, z.string().parse(body.ticket));
+    return jsonResponse({});
+  },
   'GET /request': async ({ portal }) =>
     htmlResponse(await portal.requestPage.get(portal.now(), () => requestPage(portal), portal.files)),
   'POST /request': askForAccess,

@@ -1,8 +1,10 @@
 // The portal's pages in Chromium: several tabs and browsers, and what an administrator can look up.
 
+import { createPublicKey } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
-import { dayMs } from '#pki';
+import { dayMs, shortFingerprint } from '#pki';
 import { maxCodeTries } from '../../../../wizard/access/records/invitations.ts';
+import { approveInvitation } from '../../../../wizard/portal/decisions.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { shared } from '../../../support/shared-fixture.ts';
 import { runOk } from '../kits.ts';
@@ -11,6 +13,7 @@ import {
   adminLink,
   checkKit,
   createSite,
+  deskOf,
   enterCode,
   eventsOf,
   fillRequest,
@@ -81,6 +84,40 @@ test.serial('a repeated request neither changes the first, nor undoes its reject
   await t.throwsAsync(repeat({ ticket: 'u'.repeat(32) }), { message: /already waiting/ });
   await runOk(t, cluster, 'user', 'reject', 'rex');
   await t.throwsAsync(repeat({}), { message: /has rejected your request/ });
+});
+
+inBrowser("a withdrawn request can't be approved, or be swapped for another with its ticket or key", async (t) => {
+  const scene = await newScene(t);
+  const { page, portal, url, name, cluster } = scene;
+  const first = await requestAccess(scene);
+  const { id, key = '', secret: ticket } = first;
+  await t.throwsAsync(portal.enrolment.retract(id, 'another ticket'), { message: /not valid/ });
+  await portal.enrolment.retract(id, ticket);
+
+  const swap = { name, role: 'root', reason: 'work', key, from: '::1' };
+  t.like(await portal.requests.authorize({ ...swap, ticket }), { retracted: true, request: { role: 'writer' } });
+  await t.throwsAsync(portal.requests.authorize(swap), { message: 'a request with this key was withdrawn' });
+  await openAdminPage(scene, `?q=${name}`);
+  t.notRegex(await page.innerText('main'), /asks for|expired without/);
+  const late = await page.request.post(`${url}/people`, { form: { id, key } });
+  t.regex(await late.text(), /has withdrawn the request/);
+  // A command has read the request before it was withdrawn.
+  await t.throwsAsync(approveInvitation(await deskOf(scene), first, { offered: ['writer'], until: undefined }), {
+    message: `${name} has withdrawn this request`,
+  });
+  t.deepEqual(eventsOf(scene, 'granted'), []);
+
+  const second = await requestAccess(scene);
+  await runOk(
+    t,
+    cluster,
+    'user',
+    'approve',
+    name,
+    '--fingerprint',
+    shortFingerprint(createPublicKey(second.key ?? '')),
+  );
+  await t.throwsAsync(portal.enrolment.retract(second.id, second.secret), { message: /not a request that waits/ });
 });
 
 inBrowser('a decision that differs from the one taken is refused', async (t) => {

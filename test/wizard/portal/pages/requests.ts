@@ -2,6 +2,7 @@
 
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import type { Route } from 'playwright-core';
 import { runOk } from '../kits.ts';
 import {
   adminLink,
@@ -202,6 +203,26 @@ export const pageRequests: readonly PageRequest[] = [
       },
     }),
   ),
+  {
+    route: 'POST /join/*/withdrawal',
+    async prepare(scene) {
+      const { t, page } = scene;
+      await fillRequest(scene);
+      await press(page, 'Send request');
+      await heading(page, 'Waiting for an administrator');
+      // A poll would show the result before the user has tried again.
+      const poll = await new Promise<Route>((resolve) => void page.route('**/certificate', resolve, { times: 1 }));
+      const send = () => press(page, 'Withdraw or correct');
+      return {
+        send,
+        recover: () => Promise.all([page.waitForResponse('**/withdrawal'), send()]).then(() => poll.continue()),
+        async check() {
+          await heading(page, 'You have withdrawn your request');
+          t.like(await recordsOfUser(scene), [{ retracted: true }]);
+        },
+      };
+    },
+  },
   {
     route: 'POST /request/role',
     async prepare(scene) {

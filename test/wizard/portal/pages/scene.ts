@@ -7,6 +7,7 @@ import type { ExecutionContext } from 'ava';
 import { strFromU8, unzipSync } from 'fflate';
 import type { Page } from 'playwright-core';
 import { createAdminLink } from '../../../../wizard/access/records/admin-links.ts';
+import type { ApprovalContext } from '../../../../wizard/access/records/decisions.ts';
 import { browserPage } from '../../../support/chromium.ts';
 import { type PortalHere, portalHere } from '../here.ts';
 import { invitationOf } from '../kits.ts';
@@ -58,6 +59,14 @@ export const invite = ({ t, cluster, name }: Scene, ...options: readonly string[
 
 export const adminLink = async ({ portal, url }: Site): Promise<string> =>
   `${url}/people/link#${await createAdminLink((await portal.connection()).store, 'boss', portal.now())}`;
+
+export const deskOf = async ({ portal }: Site): Promise<ApprovalContext> => ({
+  store: (await portal.connection()).store,
+  revocations: await portal.register.revocations(),
+  now: portal.now(),
+  by: 'boss',
+  record: portal.history.record.bind(portal.history),
+});
 
 export async function signInAsAdmin(scene: Scene): Promise<void> {
   const { page, portal, url } = scene;

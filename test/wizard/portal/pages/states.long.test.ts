@@ -3,8 +3,9 @@
 import type { ExecutionContext } from 'ava';
 import { requires } from '../../../support/required-tools.ts';
 import { shared } from '../../../support/shared-fixture.ts';
+import { jsonOf, runOk } from '../kits.ts';
 import { checkKit, createSite, enterCode, heading, invite, openScene, press, type Scene, signIn } from './scene.ts';
-import { granted, joined, signedInWithKit, states } from './states.ts';
+import { granted, joined, requested, signedInWithKit, states, withdrawRequest } from './states.ts';
 
 const siteOf = shared(createSite);
 const inBrowser = requires('chromium', 'openssl').serial;
@@ -85,5 +86,26 @@ inBrowser('the kit can be fetched after a request for another role', async (t) =
   await press(page, 'Send request');
   await heading(page, 'Your request was sent');
   await press(page, 'Create my key');
+  await checkKit(scene);
+});
+
+inBrowser('a waiting request is corrected after a reload, and only the new one can be approved', async (t) => {
+  const scene = await newScene(t);
+  const { page, cluster, name } = scene;
+  await requested(scene);
+  await page.reload();
+  await withdrawRequest(scene);
+  await heading(page, 'You have withdrawn your request');
+  t.deepEqual([await page.inputValue('#name'), await page.inputValue('#reason')], [name, 'work']);
+  await page.selectOption('#role', 'root');
+  await press(page, 'Send request');
+  await heading(page, 'Waiting for an administrator');
+  const fingerprint = (await page.textContent('[data-fingerprint]')) ?? '';
+  const { requests = [] } = await jsonOf(t, cluster, 'access', 'requests');
+  t.like(
+    requests.find((each) => each.name === name),
+    { roles: ['root'], fingerprint },
+  );
+  await runOk(t, cluster, 'user', 'approve', name, '--fingerprint', fingerprint, '--yes');
   await checkKit(scene);
 });

@@ -9,6 +9,7 @@ import { runOk } from '../kits.ts';
 import { newPublicKey } from './requests.ts';
 import {
   callbackAfterSignIn,
+  deskOf,
   enterCode,
   fillRequest,
   heading,
@@ -83,7 +84,8 @@ const offered: Step = async (scene) => openOffer(scene.page, await invite(scene)
 export const joined = steps(offered, createKey, isDone);
 const keySent = steps(async (scene) => openOffer(scene.page, await invite(scene, '--approve')), createKey, isWaiting);
 
-const requested = steps(fillRequest, ({ page }) => press(page, 'Send request'), isWaiting);
+export const requested = steps(fillRequest, ({ page }) => press(page, 'Send request'), isWaiting);
+export const withdrawRequest: Step = ({ page }) => press(page, 'Withdraw or correct my request');
 const approve: Step = async (scene) =>
   run(
     scene,
@@ -116,14 +118,7 @@ const approveByName: Step = async (scene) => {
 };
 
 const withdraw: Step = async (scene) => {
-  const { portal } = scene;
-  const desk = {
-    store: (await portal.connection()).store,
-    revocations: await portal.register.revocations(),
-    now: portal.now(),
-    by: 'boss',
-    record: portal.history.record.bind(portal.history),
-  };
+  const desk = await deskOf(scene);
   for (const each of await recordsOfUser(scene)) await withdrawInvitation(desk, each);
 };
 
@@ -192,6 +187,7 @@ export const states: States = {
       'An administrator has withdrawn the approval of your request.',
       steps(requested, whileAway(approveByName, withdraw)),
     ],
+    retracted: ['You have withdrawn your request.', steps(requested, withdrawRequest)],
     unknown: [
       'The portal no longer has your request.',
       steps(requested, (scene) => changeRecord(scene, 'delete'), reload),
