@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { keysWithPrefix } from '#cluster';
+import { dayMs } from '#pki';
 import { WizardError } from '../../util/errors/errors.ts';
 import { mergeRevocations, noRevocations, type Revocations, revocationsSchema } from './revocations.ts';
 import { type EncryptedStore, storeCallOptions } from './sealed.ts';
@@ -110,6 +111,15 @@ export const certificateSchema = z.object({
 
 export type IssuedCertificate = z.infer<typeof certificateSchema>;
 type Named = Pick<IssuedCertificate, 'name' | 'serial'>;
+
+export const requestLifeMs = 7 * dayMs;
+
+/**
+ * Whether the record of a request, a sign-in or a job is still needed. A request that has expired or was withdrawn stays
+ * for another lifetime, so that both sides can see what happened, and its key can't be sent again.
+ */
+export const isStillNeeded = ({ state, ends }: Invitation, now: Date): boolean =>
+  Date.parse(ends) + (state === 'waiting' ? requestLifeMs : 0) > now.getTime();
 
 /** The number of code attempts before an invitation is blocked. */
 export const maxCodeTries = 10;

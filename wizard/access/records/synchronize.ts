@@ -23,7 +23,7 @@ import { type ExchangeResponse, exchangeRecords, historyDigest, signInDigest } f
 import { withExistingPortal } from './existing-portal.ts';
 import { readRemovals, releasedRemovals } from './held-names.ts';
 import { exchangeEvents, storeEvents } from './history.ts';
-import { type InvitationWithId, type IssuedCertificate, PortalRecords } from './invitations.ts';
+import { type InvitationWithId, type IssuedCertificate, isStillNeeded, PortalRecords } from './invitations.ts';
 import { Journal, journalFolderIn } from './journal.ts';
 import { exchangeCompromisedKeys, type LostDevice, updateLedgers } from './ledgers.ts';
 import { listPortalUsers, type PortalUser } from './people.ts';
@@ -353,14 +353,13 @@ async function withdrawObsolete(
   now: Date,
 ): Promise<readonly InvitationWithId[]> {
   const names = new Set(users.map(({ name }) => name));
-  const isRecent = ({ ends }: InvitationWithId, days: number): boolean =>
-    Date.parse(ends) + days * dayMs > now.getTime();
+  const isRecent = ({ ends }: InvitationWithId): boolean => Date.parse(ends) + keptDays * dayMs > now.getTime();
   const isKept = (invitation: InvitationWithId): boolean =>
     !predatesRemoval(invitation, revocations) &&
-    // Also keep the unexpired invitation of a user who is signing in right now, or has only requested access. Such a
+    // Also keep the record of a user who is signing in right now, or has only requested access. Such a
     // user is not in `users` yet.
-    ((names.has(invitation.name) && isRecent(invitation, keptDays)) ||
-      ((invitation.account ?? invitation.method) !== undefined && isRecent(invitation, 0)));
+    ((names.has(invitation.name) && isRecent(invitation)) ||
+      ((invitation.account ?? invitation.method) !== undefined && isStillNeeded(invitation, now)));
   const invitations = await records.invitations();
   for (const invitation of invitations) if (!isKept(invitation)) await records.withdraw(invitation.id);
   return invitations.filter(isKept);

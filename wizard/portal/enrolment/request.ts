@@ -1,7 +1,7 @@
-import { dayMs, looksLikeHost } from '#pki';
+import { looksLikeHost } from '#pki';
 import { roleRequestObstacle } from '../../access/desired/role-request.ts';
 import { readWaitingRequests } from '../../access/records/decisions.ts';
-import type { AccessRequestTerms } from '../../access/records/invitations.ts';
+import { type AccessRequestTerms, requestLifeMs } from '../../access/records/invitations.ts';
 import { checkNameIsFree, nameTakenError } from '../../access/records/names.ts';
 import { readAccessFacts } from '../../access/sync.ts';
 import { userNameRule } from '../../plan/rules.ts';
@@ -22,7 +22,6 @@ import type { SerialQueue } from './serial-queue.ts';
 
 export const maxReasonLength = 500;
 const maxOpenRequests = 100;
-export const requestLifeMs = 7 * dayMs;
 
 export interface AccessRequest extends NewDevice {
   readonly name: string;

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import pLimit from 'p-limit';
 import { PkiError } from '#pki';
+import { isStillNeeded } from '../../access/records/invitations.ts';
 import { Journal, journalFolderFor } from '../../access/records/journal.ts';
 import { recordKeyId } from '../../access/records/sealed.ts';
 import { PortalAccess } from '../access.ts';
@@ -8,7 +9,7 @@ import { SignInAccounts } from '../accounts.ts';
 import type { Log } from '../base.ts';
 import type { PortalContext } from '../context.ts';
 import { Enrolment } from '../enrolment/enrolment.ts';
-import { AccessRequestMethod, requestLifeMs } from '../enrolment/request.ts';
+import { AccessRequestMethod } from '../enrolment/request.ts';
 import type { SignInMethod } from '../enrolment/sign-in/sign-in.ts';
 import type { TokenMethod } from '../enrolment/token.ts';
 import { type PortalFiles, portalFilesStamp, readPortalFiles } from '../files.ts';
@@ -169,11 +170,8 @@ export class Portal implements PortalContext {
     await this.access.enforce();
     await migratePortalRecords(this.access);
     await this.accounts.maintain();
-    for (const { id, method, state, ends } of await records.invitations()) {
-      // A request that expired without a decision stays for as long again, so that both sides can see what happened.
-      const keptUntil = Date.parse(ends) + (state === 'waiting' ? requestLifeMs : 0);
-      if (method !== undefined && keptUntil < this.now().getTime()) await records.withdraw(id);
-    }
+    for (const each of await records.invitations())
+      if (each.method !== undefined && !isStillNeeded(each, this.now())) await records.withdraw(each.id);
   }
 
   async close(): Promise<void> {
