@@ -21,7 +21,7 @@ import { checkTicket } from './tickets.ts';
 
 /** The delay before responding to a wrong code. */
 const wrongCodeDelayMs = 1_000;
-const maxSignIns = 10_000;
+const maxRemembered = 10_000;
 
 /** What the holder of a link sends: the code, or the ticket that they got for it. */
 export interface InvitationProof {
@@ -77,7 +77,9 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
   readonly #context: PortalContext;
   readonly #turns: SerialQueue;
   /** The recent sign-ins by their id, which the history does not have. They only explain why a record is gone. */
-  readonly #signIns = new Sessions<Pick<Invitation, 'name' | 'at' | 'ends'>>(dayMs, maxSignIns);
+  readonly #signIns = new Sessions<Pick<Invitation, 'name' | 'at' | 'ends'>>(dayMs, maxRemembered);
+  /** The ids for which a client has recently sent the right code or ticket. */
+  readonly #inUse = new Sessions<true>(dayMs, maxRemembered);
 
   constructor(context: PortalContext, turns: SerialQueue) {
     this.#context = context;
@@ -107,6 +109,9 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
   /** Explains why the store has no record. It is deleted after a decision, a removal or its expiry. */
   async #missingError(id: string): Promise<EnrolmentError> {
     const { history, register, now } = this.#context;
+    // A command writes its decision to the store and deletes the record before it notifies the portal, and a waiting
+    // client may poll in between. Unknown ids cause no such read, because anyone can send them.
+    if (this.#inUse.find(id, now()) && findDecision(history.events, id) === undefined) await history.synchronize();
     const signIn = this.#signIns.find(id, now());
     const digest = invitationDigest(id);
     const event = history.events.find(({ invitation }) => invitation === digest);
@@ -129,6 +134,7 @@ export class InvitationMethod implements EnrolmentMethod<InvitationProof & { rea
     const { history, register, now } = this.#context;
     const { id, name, at, ends, state } = stored;
     const way = wayOf(stored);
+    this.#inUse.add(true, now(), id);
     if (way === 'sign-in') this.#signIns.add({ name, at, ends }, now(), id);
     const [admission] = applyDecisions([stored], history.events);
     if (admission === undefined)

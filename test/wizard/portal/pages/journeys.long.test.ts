@@ -3,8 +3,10 @@
 import { createPublicKey } from 'node:crypto';
 import test, { type ExecutionContext } from 'ava';
 import { dayMs, shortFingerprint } from '#pki';
+import { stampEvents } from '../../../../wizard/access/history/events.ts';
+import { storeEvents } from '../../../../wizard/access/records/history.ts';
 import { maxCodeTries } from '../../../../wizard/access/records/invitations.ts';
-import { approveInvitation } from '../../../../wizard/portal/decisions.ts';
+import { approveInvitation, withdrawInvitation } from '../../../../wizard/portal/decisions.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { shared } from '../../../support/shared-fixture.ts';
 import { runOk } from '../kits.ts';
@@ -86,6 +88,23 @@ test.serial('a repeated request neither changes the first, nor undoes its reject
   await t.throwsAsync(repeat({}), { message: /has rejected your request/ });
 });
 
+test.serial('a waiting client learns of a rejection before the command has notified the portal', async (t) => {
+  const site = await siteOf(t);
+  const { enrolment, requests } = site.portal;
+  const key = newPublicKey();
+  const request = await requests.authorize({ name: 'rita', role: 'writer', reason: 'work', from: '::1', key });
+  const poll = () => enrolment.join(request.id, { ticket: request.secret }, { key });
+  await poll();
+  const desk = await deskOf(site);
+  const record: typeof desk.record = async (events, at) => {
+    const stamped = stampEvents([], events, at);
+    await storeEvents(desk.store, stamped);
+    return stamped;
+  };
+  await withdrawInvitation({ ...desk, record }, request, 'not yet');
+  await t.throwsAsync(poll(), { message: 'an administrator has rejected your request (not yet)' });
+});
+
 inBrowser("a withdrawn request can't be approved, or be swapped for another with its ticket or key", async (t) => {
   const scene = await newScene(t);
   const { page, portal, url, name, cluster } = scene;
@@ -94,6 +113,8 @@ inBrowser("a withdrawn request can't be approved, or be swapped for another with
   await t.throwsAsync(portal.enrolment.retract(id, 'another ticket'), { message: /not valid/ });
   await portal.enrolment.retract(id, ticket);
 
+  // A command deletes the records that are no longer needed.
+  await runOk(t, cluster, 'access', 'requests');
   const swap = { name, role: 'root', reason: 'work', key, from: '::1' };
   t.like(await portal.requests.authorize({ ...swap, ticket }), { retracted: true, request: { role: 'writer' } });
   await t.throwsAsync(portal.requests.authorize(swap), { message: 'a request with this key was withdrawn' });
