@@ -67,8 +67,8 @@ export function explainEnding(way: Way, ending: Ending): Explanation {
   return ofWay[ending] ?? endings[way].unknown;
 }
 
-/** Turns the wording of a terminal into that of a page. */
+/** Turns the wording of a terminal into that of a page. A command keeps its case. */
 export const asSentence = (text = ''): string =>
-  text.replace(/^[a-z]/, (letter) => letter.toUpperCase()).replace(/[^.?!]$/, '$&.');
+  text.replace(/^(?!quorate )[a-z]/, (letter) => letter.toUpperCase()).replace(/[^.?!]$/, '$&.');
 
 export const asSentences = ({ what, hint }: Explanation): string => `${asSentence(what)} ${asSentence(hint)}`.trim();

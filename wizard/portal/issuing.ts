@@ -7,7 +7,7 @@ import { enrolmentTime } from '../access/records/revocations.ts';
 import { recordKeyId, storeCallOptions } from '../access/records/sealed.ts';
 import { type EffectivePermissions, readRolePermissions } from '../members/client/permissions.ts';
 import { rootUserAndRole } from '../plan/plan.ts';
-import { formatEndDate } from '../plan/until.ts';
+import { formatExactEndDate } from '../plan/until.ts';
 import type { WizardError } from '../util/errors/errors.ts';
 import type { PortalContext } from './context.ts';
 import { EnrolmentError } from './errors.ts';
@@ -93,7 +93,7 @@ export interface UserPermissions {
 }
 
 export const describeLostAccess = ({ endedAt }: UserPermissions): string =>
-  `you have no role any more${endedAt === undefined ? '' : ` (your access lasted until ${formatEndDate(endedAt)})`}`;
+  `you have no role any more${endedAt === undefined ? '' : ` (your access lasted until ${formatExactEndDate(endedAt)})`}`;
 
 /**
  * What the store allows a user now.
@@ -114,7 +114,7 @@ export async function readUserPermissions(
       roles,
       endedAt: roles.length === 0 && grants.length === 0 ? lostAt : undefined,
       ends: grants.flatMap(({ role, until }) =>
-        until !== undefined && roles.includes(role) ? `the role ${role} lasts until ${formatEndDate(until)}` : [],
+        until !== undefined && roles.includes(role) ? `the role ${role} lasts until ${formatExactEndDate(until)}` : [],
       ),
       isRoot: roles.includes(rootUserAndRole),
       rights: await readRolePermissions(client, roles, AbortSignal.timeout(storeCallOptions.timeoutMs)),

@@ -230,7 +230,7 @@ async function enterCode(): Promise<void> {
   if (begun !== undefined) return complete({ ...begun, ticket: offer.ticket });
   if (offer.used) return showEnding(used);
   setElementText('[data-name]', offer.name);
-  setElementText('[data-by]', offer.by === undefined ? '' : `${offer.by} has invited you. You may:`);
+  setElementText('[data-by]', offer.by === undefined ? '' : `${offer.by} has invited you, with this access:`);
   setElementText('[data-days]', offer.days === 1 ? 'one day' : `${offer.days} days`);
   setListItems('[data-access]', offer.access);
   setElementText('[data-last-request]', offer.lastRequest?.replace(/^y/, 'Y') ?? '');

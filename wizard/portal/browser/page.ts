@@ -90,8 +90,15 @@ export function showError(error: unknown): void {
   );
 }
 
+const unbroken = (date: string): HTMLElement =>
+  Object.assign(document.createElement('span'), { className: 'date', textContent: date });
+
 export function setListItems(selector: string, lines: readonly string[]): void {
   requireElement(selector).replaceChildren(
-    ...lines.map((line) => Object.assign(document.createElement('li'), { textContent: line })),
+    ...lines.map((line) => {
+      const item = document.createElement('li');
+      item.append(...line.split(/(\d{4}-\d\d-\d\d)/).map((part, index) => (index % 2 === 0 ? part : unbroken(part))));
+      return item;
+    }),
   );
 }

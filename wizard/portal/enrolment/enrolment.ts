@@ -4,7 +4,7 @@ import { invitationSuffix } from '../../access/records/decisions.ts';
 import { deviceIdOf } from '../../access/records/devices.ts';
 import type { Invitation, IssuedCertificate } from '../../access/records/invitations.ts';
 import { storeCallOptions } from '../../access/records/sealed.ts';
-import { formatEndDate } from '../../plan/until.ts';
+import { formatExactEndDate } from '../../plan/until.ts';
 import { formatTimestamp } from '../../util/format.ts';
 import { newTicket } from '../codes.ts';
 import type { PortalContext } from '../context.ts';
@@ -132,7 +132,7 @@ async function requireAccess(context: PortalContext, admission: Admission): Prom
   const permissions = await readUserPermissions(context, name, (reason) => endedError(way, 'removed', reason));
   const { endedAt } = permissions;
   if (endedAt === undefined) return permissions;
-  throw endedError(way, 'roleless', `${name} has no role`, `your access lasted until ${formatEndDate(endedAt)}`);
+  throw endedError(way, 'roleless', `${name} has no role`, `your access lasted until ${formatExactEndDate(endedAt)}`);
 }
 
 /** Issues the first certificate of a device, for an admission of any method. */

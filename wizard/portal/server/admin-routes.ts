@@ -50,7 +50,7 @@ async function administratorOf(request: PortalRequest): Promise<string> {
   if (ofSession !== undefined) return ofSession;
   if (!(request.message.socket as TLSSocket).authorized)
     throw new WizardError('not-invited', 'this page is for administrators', {
-      hint: 'quorate portal admin prints a link that opens it',
+      hint: 'run quorate portal admin for a link that opens it',
     });
   const caller = requireCaller(request);
   await administrators.checkCertificate(caller);

@@ -86,7 +86,7 @@ export class AdminAuthenticator {
         throw new EnrolmentError(
           'an invalid link for administrators',
           'this link was used, or has expired',
-          'quorate portal admin prints another one',
+          'run quorate portal admin for another one',
         );
       }
       this.#context.log('administrator signed in', { by });

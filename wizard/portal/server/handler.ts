@@ -14,7 +14,7 @@ import { firstError } from '../../util/errors/suppressed.ts';
 import { readAtMost } from '../../util/input.ts';
 import type { Ending, Explanation } from '../endings.ts';
 import { refusalHeader } from '../errors.ts';
-import { contentSecurityPolicy, errorPage, userErrorPage } from './pages.ts';
+import { adminErrorPage, contentSecurityPolicy, userErrorPage } from './pages.ts';
 import type { Portal } from './portal.ts';
 import { RateLimit, TooManyRequestsError } from './rate-limit.ts';
 import {
@@ -195,7 +195,7 @@ export class RequestHandler {
       message.method === 'POST' ? message.headers.accept?.includes('text/html') : path !== '/healthz';
     if (isForBrowser) {
       const page = path.startsWith('/people')
-        ? errorPage(files, words, name === 'POST /people' ? path : '/')
+        ? adminErrorPage(files, name === 'POST /people', explanation)
         : userErrorPage(files, path, explanation, ending as Ending | undefined);
       return { ...htmlResponse(page), status };
     }

@@ -107,7 +107,7 @@ ${wayOn(files, way)}
 const laterSteps = (files: PortalFiles, way: Way): Markup => html`<section id="waiting" class="card" hidden>
 <h2 tabindex="-1">Waiting for an administrator</h2>
 <p data-requested></p>
-<p>They will ask you for the fingerprint of your key:</p>
+<p>An administrator will ask you for the fingerprint of your key:</p>
 <p><strong><code data-fingerprint></code></strong></p>
 ${contactLine(files)}
 <p class="quiet">This page continues automatically. You can close it, and open it again in this browser.</p>
@@ -274,7 +274,9 @@ export const terminalSignInPage = (files: PortalFiles, next?: string): string =>
 <p class="actions"><button>Continue</button></p>
 <p class="quiet">That terminal gets your access. Never type a code that someone has sent you.</p>
 </form>`
-      : html`<p><a class="button" href="${next}">Sign in</a></p>`,
+      : html`<section class="card"><h2>The code is correct</h2>
+<p>Sign in with your account, and your terminal gets your access.</p>
+<p><a class="button" href="${next}">Sign in</a></p></section>`,
   );
 
 export const messagePage = (files: PortalFiles, message: string): string =>
@@ -288,9 +290,15 @@ export function userErrorPage(files: PortalFiles, path: string, explanation: Exp
   return userPage(files, endedSection(files, 'sign-in', { ...explanation, state: ending ?? 'failed' }));
 }
 
+/** The error of a decision may begin with a user's name, which must not be capitalized. */
+export const adminErrorPage = (files: PortalFiles, isDecision: boolean, { what, hint }: Explanation): string =>
+  isDecision
+    ? errorPage(files, asSentences({ what: `your decision failed: ${what}`, hint }), '/people')
+    : errorPage(files, asSentences({ what, hint }));
+
 /**
  * The page that explains an error.
  * @param back - the path to return to
  */
-export const errorPage = (files: PortalFiles, message: string, back = '/'): string =>
+const errorPage = (files: PortalFiles, message: string, back = '/'): string =>
   userPage(files, html`<p role="alert">${message}</p><p><a href="${basePathOf(files.contact)}${back}">Back</a></p>`);

@@ -172,7 +172,7 @@ inBrowser('Withdraw reports success once, and only if no link of the user works'
     return page.locator('[role=alert], [role=status]').innerText();
   };
   await run('invite wes --role writer');
-  t.regex(await withdraw(() => run('invite wes')), /changed in the meantime \(wes: invited again/);
+  t.regex(await withdraw(() => run('invite wes')), /^Your .* changed in the meantime \(wes: invited again/);
   t.is(await withdraw(async () => {}), 'wes: invitation withdrawn');
   await page.reload();
   t.is(await page.getByRole('status').count(), 0);

@@ -60,10 +60,10 @@ for (const [way, fetchKit] of Object.entries({ invitation: joined, request: gran
     t.is(await second.page.evaluate('localStorage.length'), 0);
   });
 
-inBrowser('a link with a full stop opens, and a wrong code can be typed over', async (t) => {
+inBrowser('a link with a full stop opens, a wrong code can be typed over, and the end date is exact', async (t) => {
   const scene = await newScene(t);
   const { page } = scene;
-  const { link, code } = await invite(scene);
+  const { link, code } = await invite(scene, '--until', '2099-02-15T00:30Z');
   await page.goto(`${link.replace(/#.*/, '')}.`);
   await enterCode(page, 'WRNG-CODE');
   await page
@@ -73,7 +73,7 @@ inBrowser('a link with a full stop opens, and a wrong code can be typed over', a
   await page.keyboard.type(code);
   await page.keyboard.press('Enter');
   await heading(page, 'You get access as');
-  t.pass();
+  t.regex(await page.innerText('[data-access]'), /lasts until 2099-02-15 00:30 UTC$/);
 });
 
 inBrowser('the kit can be fetched after a request for another role', async (t) => {
