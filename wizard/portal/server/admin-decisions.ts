@@ -109,7 +109,7 @@ const changedError = (change: string | undefined): WizardError =>
     'answer-refused',
     `this was answered or changed in the meantime${change === undefined ? '' : ` (${change})`}`,
     {
-      hint: 'load the page again',
+      hint: 'go back to see the present state',
     },
   );
 

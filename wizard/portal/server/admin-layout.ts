@@ -4,6 +4,7 @@ import { type AccessHistory, unknownAuthor } from '../../access/history/events.t
 import type { InvitationWithId } from '../../access/records/invitations.ts';
 import { openConnectionWarnings } from '../../access/restarts/messages.ts';
 import { basePathOf } from '../../operations/portal/contact.ts';
+import { rootUserAndRole } from '../../plan/plan.ts';
 import { command } from '../../util/errors/hints.ts';
 import { formatNames, formatTimestamp } from '../../util/format.ts';
 import type { PortalFiles } from '../files.ts';
@@ -67,6 +68,10 @@ export const withDates = (text: string): Markup =>
   html`${text
     .split(/(\d{4}-\d\d-\d\d(?: \d\d:\d\d(?::\d\d)?(?: UTC)?)?)/)
     .map((part, index) => (index % 2 === 0 ? part : html`<span class="date">${part}</span>`))}`;
+
+/** What a role allows besides access to keys. */
+export const furtherPowersOf = (role: string): readonly string[] =>
+  role === rootUserAndRole ? ['manage users, roles and members'] : [];
 
 export const alert = (message: string | undefined): Markup | '' =>
   message === undefined ? '' : html`<p role="alert"><strong>Warning:</strong> ${message}</p>\n`;

@@ -11,6 +11,7 @@ import {
   type AdminView,
   alert,
   eventTime,
+  furtherPowersOf,
   historyLink,
   layout,
   matches,
@@ -28,7 +29,7 @@ export function rolesPage(view: AdminView, access: UsersAndRoles, people: readon
   const lacking = new Set(people.filter(({ lacksCredential }) => lacksCredential).map(({ name }) => name));
   const rows = [...new Set([rootUserAndRole, ...access.roles.keys()])].map((name) => ({
     name,
-    allows: describePermissions(effectiveRolePermissions(access, name)),
+    allows: [...describePermissions(effectiveRolePermissions(access, name)), ...furtherPowersOf(name)],
     holders: holders.get(name) ?? [],
     ways: [
       ...(requests?.roles.includes(name) ? ['on request'] : []),

@@ -28,6 +28,7 @@ import { html, type Markup } from '../pages/page.ts';
 import { deviceCommand, userCommands } from './admin-commands.ts';
 import {
   type AdminView,
+  furtherPowersOf,
   historyLink,
   layout,
   matches,
@@ -67,7 +68,8 @@ ${field(`${origin}${exact}; clear it for none`, proposed.slice(0, 10))}`;
 
 function requestedAccess({ role, until, reason }: AccessRequestTerms, present: UserAccess, facts: AccessFacts): Markup {
   const warning = outlastWarning(present, until);
-  return html`<p>It allows: ${rolePermissions(facts.store, role).join(', ') || 'nothing yet'}</p>
+  const allowed = [...rolePermissions(facts.store, role), ...furtherPowersOf(role)];
+  return html`<p>It allows: ${allowed.join(', ') || 'nothing yet'}</p>
 ${until === undefined ? '' : html`<p>Requested until ${withDates(formatExactEndDate(until))}${warning === undefined ? '' : html`; <strong class="expired">${withDates(warning)}</strong>`}</p>`}
 <blockquote>${reason}</blockquote>`;
 }
@@ -147,7 +149,7 @@ const statusText = ({ text, tone }: Status): Markup => html`<span class="${tone}
 
 function deviceLine(device: Person['devices'][number]): Markup {
   const { id, name, status, renewed } = device;
-  return html`<li>${name ?? 'unnamed'} ${statusText(status)} <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, renewed ${time(renewed)}`}</small> ${deviceCommand(device)}</li>`;
+  return html`<li>${name ?? 'unnamed'} ${statusText(status)} <small><code>${id.slice(0, 8)}</code>${renewed === undefined ? '' : html`, last certificate ${time(renewed)}`}</small> ${deviceCommand(device)}</li>`;
 }
 
 interface People {

@@ -110,6 +110,7 @@ inBrowser("a user's row has the state of their kit, and a role counts who can't 
   await run('cert revoke svc-1 --yes');
   t.regex(await textOf('svc-1'), /certificate: revoked\s+no valid credential/);
   await open('/roles');
+  t.regex(await page.getByRole('row', { name: /^root / }).innerText(), /every key\s+manage users, roles and members/);
   await page
     .getByRole('row', { name: /^jobs / })
     .getByText('2 with no valid credential')
