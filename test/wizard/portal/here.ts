@@ -27,12 +27,13 @@ export async function portalHere(
 ): Promise<PortalHere> {
   const cluster = await appliedCluster(t, options);
   const port = await freePort();
-  const configure = (next: object): Promise<string> => {
+  const configure = (next: object, flags: readonly string[] = ['--yes']): Promise<string> => {
     const line = `portal: ${JSON.stringify({ host: 'localhost', port, ...next })}\n`;
     cluster.writePlan((text) => text.replace(/^portal: .*\n/m, '') + line);
-    return runOk(t, cluster, 'apply', '--yes');
+    return runOk(t, cluster, 'apply', ...flags);
   };
-  await configure(settings);
+  // With --yes, apply would start the members, and a portal of its own at this port.
+  await configure(settings, []);
   await runOk(t, cluster, 'up', '--detach');
   const [clock, events] = [{ aheadMs: 0 }, [] as TestPortal['events'][number][]];
   const portal = await Portal.open({
