@@ -86,6 +86,10 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       text: `etcd 3/5: refused-edit name user=cy,root; edit unconfirmed,apply members=m4,m5 san permission=read kill@80; apply-set 200`,
     },
     {
+      title: 'members leave through the plan, a stopped one first',
+      text: 'etcd 3: stop-host m3; remove-by-plan m3 kill@4; remove-by-plan m1 kill@12; add-member m3',
+    },
+    {
       title: 'of five members two survive, and one of them lags',
       text: 'etcd 5: stop-host m1; grant ann reader; lose-majority m1 m2 kill@2',
     },
@@ -112,6 +116,10 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       title: 'revocations with a host down, during a partition, and by a second administrator',
       text: `included 3: add-user bob writer; add-user cy root; stop-host m2; revoke ann unspecified; partition m3;
         remove-user bob; repair; second-admin cy`,
+    },
+    {
+      title: 'a lost server and a healthy one are replaced through the plan, and one leaves',
+      text: 'etcd 3/5: stop-host m2; replace-by-plan m2 kill@20; replace-by-plan m1; remove-by-plan m3 kill@10',
     },
     {
       title: 'a portal on a host, and the loss of DIR',

@@ -14,7 +14,7 @@ import type { World } from '../world.ts';
 import { type Args, combine, type Operation, unchanged, when } from './operation.ts';
 import { inPlan } from './users.ts';
 
-const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
+export const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
 
 /**
  * Runs a command that is not repeated if it is killed, or fails with a hint.
