@@ -15,7 +15,11 @@ export const isMlDsa = (type: string | undefined): boolean => mlDsaKeyTypes.some
 export const mlDsaRequirement = 'a Node.js with OpenSSL 3.5 or later';
 
 /** Official builds of Node.js do. Those of a Linux distribution may use its older OpenSSL. */
-export const supportsMlDsa = (): boolean => process.versions.openssl.localeCompare('3.5', 'en', { numeric: true }) >= 0;
+export function supportsMlDsa(): boolean {
+  // Every command asks, and a numeric `localeCompare` would first load ICU's collator.
+  const [major = 0, minor = 0] = process.versions.openssl.split('.').map(Number);
+  return major > 3 || (major === 3 && minor >= 5);
+}
 
 const generate = promisify(generateKeyPair);
 
