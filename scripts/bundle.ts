@@ -1,10 +1,12 @@
 // Bundles the modules. Node.js strips no types below node_modules, and a program loads a few files faster than
 // hundreds: a member, of which three start at once, needs two thirds of the CPU until it serves.
+import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
-import { build, type Plugin, transform } from 'esbuild';
+import { build, type Metafile, type Plugin, transform } from 'esbuild';
 import { manualPage } from '../wizard/ui/cli/manual-page.ts';
+import { libraryEntry, lmdbPart, refuseLiveBindings, toCommonJs } from './commonjs.ts';
 import { thirdPartyFiles } from './third-party.ts';
 
 const outdir = resolve('dist/bundle');
@@ -37,29 +39,13 @@ const shortenLocals: Plugin = {
     }),
 };
 
-/**
- * Importing node:http evaluates all its exports, and its WebSocket loads undici. require() leaves it
- * unloaded.
- */
-const requireHttp: Plugin = {
-  name: 'require-http',
-  setup(bundler) {
-    bundler.onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
-      kind === 'import-statement' ? { path: 'http', namespace: 'required' } : undefined,
-    );
-    bundler.onLoad({ filter: /^http$/, namespace: 'required' }, () => ({
-      contents: "module.exports = require('node:http');",
-    }));
-  },
-};
-
-const { outputFiles: parts, metafile } = await build({
+const { outputFiles: modules, metafile } = await build({
   entryPoints: {
     process: 'wizard/ui/bin/process.ts',
-    // What `import 'quorate'` gives.
-    index: 'wizard/index.ts',
+    library: 'wizard/index.ts',
   },
   outdir,
+  outExtension: { '.js': '.cjs' },
   write: false,
   bundle: true,
   splitting: true,
@@ -70,18 +56,40 @@ const { outputFiles: parts, metafile } = await build({
   minifySyntax: true,
   minifyWhitespace: true,
   lineLimit: 500,
+  // The parts become scripts, which have neither `import()` nor `import.meta`.
+  supported: { 'dynamic-import': false },
+  define: { 'import.meta.resolve': 'resolveUrl' },
   // Every part lists the others that it needs, so their names add up.
   chunkNames: '[hash]',
-  plugins: [shortenLocals, requireHttp],
+  plugins: [shortenLocals],
   // Native, loaded only where the program waits for a person, or not at all.
   external: ['lmdb', 'bcrypt', 'inquirer', '@grpc/proto-loader'],
-  // Bundled CommonJS packages ask for Node's own modules with require().
-  banner: {
-    js: "import { createRequire as requireOf } from 'node:module'; const require = requireOf(import.meta.url);",
-  },
 });
 
-const mainSource = readFileSync('wizard/ui/bin/main.ts', 'utf8').replace('./process.ts', './process.js');
+function outputAt(path: string): Metafile['outputs'][string] {
+  const output = metafile.outputs[relative('.', path)];
+  assert(output, `the metafile lacks ${path}`);
+  return output;
+}
+
+refuseLiveBindings(metafile);
+const parts = [
+  ...modules.map(({ path, text }) => ({ path, contents: toCommonJs(path, text, outputAt(path)) })),
+  { path: join(outdir, 'lmdb.cjs'), contents: lmdbPart },
+  { path: join(outdir, 'index.js'), contents: libraryEntry(outputAt(join(outdir, 'library.cjs')).exports) },
+];
+
+const { outputFiles: starter } = await build({
+  entryPoints: ['wizard/ui/bin/start.ts'],
+  outdir,
+  write: false,
+  bundle: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node26',
+});
+
+const mainSource = readFileSync('wizard/ui/bin/main.ts', 'utf8').replace('./start.ts', './start.js');
 const { code: main } = await transform(mainSource, {
   loader: 'ts',
   target: 'es2017',
@@ -114,7 +122,7 @@ const notices = Object.entries(thirdPartyFiles([metafile, pageMetafile])).map(([
   contents,
 }));
 
-const code = [...parts, ...pageScripts, ...templateFiles];
+const code = [...parts, ...starter, ...pageScripts, ...templateFiles];
 
 // Identifies this build on hosts, whichever Node.js it is packaged with there.
 const digest = createHash('sha256').update(JSON.stringify(dependencies)).update(main);

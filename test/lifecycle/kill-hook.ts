@@ -38,7 +38,11 @@ if (killAt > 0) {
     return session;
   }) as typeof connect;
   syncBuiltinESMExports();
-  process.on('exit', () => fs.writeSync(2, `side effects: ${effects}\n`));
+  process.on('exit', () => {
+    fs.writeSync(2, `side effects: ${effects}\n`);
+    // Only some runs go on to save their compiled code, so that must not count.
+    effects = killAt;
+  });
 }
 
 if (killAfter)

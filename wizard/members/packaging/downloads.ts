@@ -7,9 +7,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { ensureFolder, pathExists, publicMode, replaceFile } from '#pki';
+import { cacheFolder } from '../../util/cache-folder.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
-import { cacheFolder } from '../../util/fast-loading.ts';
 import { withTemporaryFolder } from '../../util/resources.ts';
 
 export interface DownloadOptions {

@@ -21,5 +21,5 @@ if (isTooOld) {
 } else if (more.length === 0 && ['--version', '-V', '-v', 'version'].includes(word)) {
   write(process.stdout, packageVersion);
 } else {
-  import('./process.ts');
+  import('./start.ts');
 }

@@ -2,7 +2,6 @@ import { setMaxListeners } from 'node:events';
 import { errorCodeLine } from '../../members/runtime/log-patterns.ts';
 import { asCancelled, exitCodes } from '../../util/errors/errors.ts';
 import { isStoreError } from '../../util/errors/store-hints.ts';
-import { speedUpLoading } from '../../util/fast-loading.ts';
 import { commands } from '../cli/catalogue/catalogue.ts';
 import { secretVariables } from '../cli/given-secrets.ts';
 import { createCommandRewriter } from '../cli/invocation.ts';
@@ -10,11 +9,9 @@ import { reportError } from '../cli/report.ts';
 import { plainModeVariable, Terminal } from '../cli/terminal.ts';
 import { runCli } from './program.ts';
 
-// Loaded by main.ts: sets up the process's streams and signal handlers, and runs the command line.
+// Loaded by start.ts: sets up the process's streams and signal handlers, and runs the command line.
 
 const args = process.argv.slice(2);
-// Services start rarely, and leave nothing in a home folder.
-if (!['serve', 'portal', 'upkeep'].includes(args[0] ?? '')) speedUpLoading();
 const colorless = args.includes('--no-color') || (process.env.NO_COLOR ?? '') !== '';
 // The prompts' colours are decided by Node, which reads the variable.
 if (colorless) process.env.NO_COLOR = '1';
@@ -62,17 +59,19 @@ function terminate(): void {
 // A member has its own handler, and takes as long as its shutdown needs.
 if (args[0] !== 'serve') process.on('SIGTERM', terminate);
 
-try {
-  process.exitCode = await runCli({
-    args,
-    environment,
-    terminal,
-    signal: controller.signal,
-    now: () => new Date(),
-  });
-} catch (error) {
-  process.exitCode = reportError(terminal, controller.signal.aborted ? asCancelled(error) : error);
-  if (args[0] === 'serve' && process.exitCode === exitCodes.usage) process.exitCode = exitCodes.invalidFlag;
-  else if (args[0] === 'serve' && isStoreError(error)) terminal.say(errorCodeLine(error));
+export async function runProcess(): Promise<void> {
+  try {
+    process.exitCode = await runCli({
+      args,
+      environment,
+      terminal,
+      signal: controller.signal,
+      now: () => new Date(),
+    });
+  } catch (error) {
+    process.exitCode = reportError(terminal, controller.signal.aborted ? asCancelled(error) : error);
+    if (args[0] === 'serve' && process.exitCode === exitCodes.usage) process.exitCode = exitCodes.invalidFlag;
+    else if (args[0] === 'serve' && isStoreError(error)) terminal.say(errorCodeLine(error));
+  }
+  setTimeout(() => process.exit(), leftOpenMs).unref();
 }
-setTimeout(() => process.exit(), leftOpenMs).unref();

@@ -23,6 +23,6 @@ function packagesIn(files: Iterable<string>): string[] {
 test('a member loads neither a client nor what only the wizard needs: three of them start at once', (t) => {
   const serve = Object.keys(outputs).filter((file) => outputs[file]?.entryPoint?.endsWith('cli/commands/serve.ts'));
   t.is(serve.length, 1);
-  const files = new Set([...loadedWith('dist/bundle/process.js'), ...loadedWith(serve[0] ?? '')]);
+  const files = new Set([...loadedWith('dist/bundle/process.cjs'), ...loadedWith(serve[0] ?? '')]);
   t.deepEqual(packagesIn(files), ['@exodus/bytes', 'long', 'protobufjs', 'shlex']);
 });
