@@ -1,6 +1,7 @@
 // Runs the rows of a topic, and checks what their outcomes promise.
 
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import { parse, stringify } from 'yaml';
@@ -75,7 +76,8 @@ async function applyRows(cluster: Cluster, rows: readonly AcceptedRow[], { follo
   const before = await processIds(cluster);
   const earlierPlan = await readFile(cluster.planFile, 'utf8');
   await cluster.edit(rows.flatMap(({ edits }) => edits));
-  await appendFile(cluster.planFile, '\n\n#   a comment, which any rewriting would move or lose');
+  // The ID keeps the plan from being refused as the copy of an earlier one.
+  await appendFile(cluster.planFile, `\n\n#   a comment, which any rewriting would move or lose: ${randomUUID()}`);
   const editedPlan = await readFile(cluster.planFile, 'utf8');
 
   const preview = await previewEdits(cluster);
@@ -131,7 +133,7 @@ async function undoRound(cluster: Cluster, { before, after }: PlanTexts): Promis
   const present = await readFile(cluster.planFile, 'utf8');
   const edits = assignmentsBetween(parse(after), parse(before)).map(parseAssignment);
   if (edits.length === 0) return;
-  const undone = stringify(applyFieldEdits(parse(present), edits));
+  const undone = `${stringify(applyFieldEdits(parse(present), edits))}# undone on purpose\n`;
   await writeFile(cluster.planFile, undone);
   const preview = await previewEdits(cluster);
   const isRefused = preview.output.code === 1;

@@ -1,4 +1,4 @@
-import { createPrivateKey } from 'node:crypto';
+import { createPrivateKey, randomUUID } from 'node:crypto';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -219,7 +219,8 @@ export class Operator {
   async editPlan(edit: (plan: EditablePlan) => void): Promise<void> {
     const plan = await this.readPlan();
     edit(plan);
-    await writeFile(join(this.dir, 'quorate.yaml'), stringify(plan));
+    // The comment tells an edit that gives access back on purpose from the copy of an earlier plan.
+    await writeFile(join(this.dir, 'quorate.yaml'), `${stringify(plan)}# edit ${randomUUID()}\n`);
   }
 
   /** Digests of DIR's files, by path. */

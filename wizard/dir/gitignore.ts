@@ -120,10 +120,21 @@ const gitTimeoutMs = 5_000;
 /** In a hook, these variables name the hook's repository, whichever folder git runs in. */
 const withoutRepository = { GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined };
 
+function runGit(cwd: string, args: readonly string[]): Promise<{ stdout: string }> {
+  const options = { cwd, env: { ...process.env, ...withoutRepository }, timeout: gitTimeoutMs };
+  return promisify(execFile)('git', ['-c', 'core.fsmonitor=false', ...args], options);
+}
+
+/** What git prints in a folder, or undefined if it fails or is missing. */
+export const gitOutput = (cwd: string, args: readonly string[]): Promise<string | undefined> =>
+  runGit(cwd, args).then(
+    ({ stdout }) => stdout.trim(),
+    () => undefined,
+  );
+
 /** The exit code of git in a folder: 128 outside a repository, and undefined without git. */
 export function gitStatus(cwd: string, args: readonly string[]): Promise<unknown> {
-  const options = { cwd, env: { ...process.env, ...withoutRepository }, timeout: gitTimeoutMs };
-  return promisify(execFile)('git', ['-c', 'core.fsmonitor=false', ...args], options).then(
+  return runGit(cwd, args).then(
     () => 0,
     ({ code }: { readonly code?: unknown }) => (typeof code === 'number' ? code : undefined),
   );

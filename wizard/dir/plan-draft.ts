@@ -47,6 +47,7 @@ interface EditedTexts {
   readonly revision: number | undefined;
   /** The plan that the command works with. */
   readonly own: string;
+  readonly edit: Edit;
   /** Undefined if the plan file can't take the edit. It then keeps its revision, and so becomes outdated. */
   readonly file: string | undefined;
   /** Undefined if DIR has no record. */
@@ -156,7 +157,7 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const mayEditNewer = isUrgent && edit !== noEdit && (await isOnlyPlanOutdated(dirState, record, written));
   if (ours === base && !mayEditNewer) return { before, plan: before, texts: undefined };
   if (edited?.isRecord) {
-    const texts = { revision: undefined, own: ours, file: undefined, record: ours };
+    const texts = { revision: undefined, own: ours, edit: { base, ours }, file: undefined, record: ours };
     return { before, plan: (await parseOwnPlan(editor, ours)).plan, texts };
   }
   const revision = Math.max(await latestRevision(dirState, record), revisionOf(written)) + 1;
@@ -171,6 +172,7 @@ export async function draftPlan(editor: PlanEditor, edit: PlanEdit, explain?: Ex
   const texts = {
     revision,
     own,
+    edit: { base, ours },
     file: text && raised(text),
     record: record.text && raised(repeatIn(record.text, { base, ours })),
     ...remark,

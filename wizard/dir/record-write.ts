@@ -6,21 +6,24 @@ import type { FieldPath } from '../plan/selected-fields.ts';
 import { withFieldsFrom } from '../plan/selected-fields.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { readRecord, writeRecord } from './applied-plan.ts';
+import { textOf } from './dir-state.ts';
 import { withLock } from './lock.ts';
 import { parseDirPlan } from './plan-store.ts';
 import { latestRevision, logRevision } from './revisions.ts';
 import type { Session } from './session.ts';
+import { logAppliedPlan } from './superseded-plans.ts';
 
 /**
  * Makes a text the record, unless it is invalid, as a part of the pending edits may be. A raised revision is logged.
  * @returns Whether the record has this text now.
  */
 export function replaceRecord(
-  { dir, dirState, now }: Pick<Session, 'dir' | 'dirState' | 'now'>,
+  { dir, dirState, now, edited }: Pick<Session, 'dir' | 'dirState' | 'now' | 'edited'>,
   text: string,
 ): Promise<boolean> {
   return withLock(dir, {}, async () => {
     const record = await readRecord(dirState);
+    if (edited !== undefined) await logAppliedPlan(dirState, record, await textOf(dirState.planFile));
     if (text === record.text) return true;
     const parsed = await parseDirPlan(dirState, text).catch((error: unknown) => {
       if (!(error instanceof WizardError)) throw error;

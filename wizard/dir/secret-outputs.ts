@@ -17,7 +17,7 @@ export async function realPath(path: string): Promise<string> {
 }
 
 /** The root of the innermost work tree that contains a path. `.git` is a file in submodules and linked work trees. */
-async function findWorkTree(path: string): Promise<string | undefined> {
+export async function findWorkTree(path: string): Promise<string | undefined> {
   const folder = dirname(path);
   if (folder === path) return undefined;
   return (await pathExists(join(folder, '.git'))) ? folder : findWorkTree(folder);

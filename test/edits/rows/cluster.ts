@@ -41,7 +41,11 @@ const otherFolder = (cluster: Cluster): string =>
 const identity: Round = {
   rows: [
     { edits: [set('version', 2)], outcome: 'refused', says: /version/ },
-    { edits: [set('revision', 4)], outcome: 'refused', says: /outdated: it has revision 4.*set revision: 5/s },
+    {
+      edits: [set('revision', 4)],
+      outcome: 'refused',
+      says: /outdated: it has revision 4, and the cluster has revision 5/,
+    },
     { edits: [set('cluster.name', 'prod')], outcome: 'refused', says: /cluster\.name.*demo.*snapshot/s },
     {
       edits: [set('cluster.engine', ({ engine }) => (engine === 'etcd' ? 'included' : 'etcd'))],

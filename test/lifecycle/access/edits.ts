@@ -1,4 +1,5 @@
 // Edits of the plan file. They stay pending until a later step applies them.
+import { randomUUID } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -15,7 +16,8 @@ const editing =
     const file = join(world.dir, 'quorate.yaml');
     const plan = parse(await readFile(file, 'utf8'));
     edit(plan.access, args, world.model);
-    await writeFile(file, stringify(plan));
+    // The comment tells an edit that gives access back on purpose from the copy of an earlier plan.
+    await writeFile(file, `${stringify(plan)}# edit ${randomUUID()}\n`);
   };
 
 const users = ({ edited }: Model): string[] => [...edited.users.keys()];

@@ -3,7 +3,7 @@
 import { updateBundles } from '../../artifacts/bundles.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { owedRestartsSection } from '../../dir/owed-restarts.ts';
-import { listPendingFields, parseDirPlan, validPlan, withPendingEdits } from '../../dir/plan-store.ts';
+import { listWaitingEdits, validPlan } from '../../dir/plan-store.ts';
 import type { Session } from '../../dir/session.ts';
 import { isNew, readStage } from '../../members/runtime/stage.ts';
 import { findOutdatedInstallers, type OutdatedInstallers } from '../../members/runtime/written-installers.ts';
@@ -115,12 +115,6 @@ export const updatePortalPage: Step = async (context, next) => {
   await tryPortalReport(context.session);
   return code;
 };
-
-const listWaitingEdits = (session: Session): Promise<readonly string[]> =>
-  withPendingEdits(session)
-    .then(({ dirState, edited }) => parseDirPlan(dirState, edited?.text ?? ''))
-    .then(({ plan }) => listPendingFields({ plan, dirState: session.dirState }))
-    .catch(() => []);
 
 /** A user, role or profile that a command does not know may be in the plan file, where it waits for an apply. */
 export const mentionPendingEdits: Step = (context, next) =>

@@ -6,6 +6,7 @@ import type { EngineName } from '../../../../wizard/plan/plan.ts';
 import { bothEngines, engineOfRow } from '../../../support/engines.ts';
 import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
 import { plannedCluster } from '../../../support/local-cluster.ts';
+import { execute } from '../../../support/programs.ts';
 import { requires } from '../../../support/required-tools.ts';
 
 const { serial: test } = requires('etcd', 'etcdctl');
@@ -80,6 +81,37 @@ for (const engine of bothEngines) {
     await exits(0, 'plan');
   });
 }
+
+requires('etcdctl', 'git').serial('a superseded plan gives access back only from a new commit', async (t) => {
+  const { exits, read, writePlan, edit, writes, dir } = await runningCluster(t, 'included');
+  const git = (line: string) =>
+    execute('git', ['-C', dir, '-c', 'user.name=Test', '-c', 'user.email=test@example.org', ...line.split(' ')]);
+  const isRefused = async (line: string) =>
+    t.regex(await exits(1, line), /the plan is outdated.*give withdrawn access back: access\.users\[app\]/s, line);
+  const first = read('quorate.yaml');
+  edit('roles: [writer]', 'roles: []');
+  await exits(0, 'apply --yes');
+  writePlan(() => first);
+  for (const line of ['plan', 'apply --yes', 'access apply', 'user add ann --role writer']) await isRefused(line);
+  t.false(await writes('app', '/app/a'));
+
+  // The second commit is never applied, as when its job is skipped.
+  for (const line of ['init -b main', 'add quorate.yaml', 'commit -m Grant']) await git(line);
+  await exits(0, 'apply --yes');
+  writePlan(() => `${first}# a comment\n`);
+  await git('commit -am Comment');
+  edit('roles: [writer]', 'roles: []');
+  await git('commit -am Withdraw');
+  await exits(0, 'apply --yes');
+  for (const commit of ['main~2', 'main~1']) {
+    await git(`checkout ${commit}`);
+    await isRefused('apply --yes');
+  }
+  t.false(await writes('app', '/app/a'));
+  for (const line of ['checkout main', 'revert --no-edit HEAD']) await git(line);
+  await exits(0, 'apply --yes');
+  t.true(await writes('app', '/app/a'));
+});
 
 const routes = ['apply --yes', 'up -d --yes', 'bootstrap --yes', 'access apply --yes'];
 
