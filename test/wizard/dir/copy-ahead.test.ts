@@ -6,6 +6,7 @@ import { Decrypter, generateX25519Identity, identityToRecipient } from 'age-encr
 import test, { type ExecutionContext } from 'ava';
 import { ciphertextOf, parseDirCopyHeader } from '../../../wizard/dir/dir-copy.ts';
 import { onDisk } from '../../../wizard/dir/dir-state.ts';
+import { updateState } from '../../../wizard/dir/state.ts';
 import { storeCopyAhead } from '../../../wizard/members/runtime/dir-copies.ts';
 import type { CopyStore } from '../../../wizard/members/runtime/runtime.ts';
 import { temporaryFolder } from '../../support/folders.ts';
@@ -47,7 +48,11 @@ admins: [${ann.entry}]
     sequences: () => [...copies.values()].map((copy) => parseDirCopyHeader(copy)?.sequence),
     store: (folder = dir) =>
       storeCopyAhead({ dir: folder, dirState: onDisk(folder), signal: new AbortController().signal }, hosts),
-    edit: async (from: string, to: string) => writeFile(planFile, (await readFile(planFile, 'utf8')).replace(from, to)),
+    /** A pending edit alone is no change of DIR, so this also writes the state. */
+    async edit(from: string, to: string): Promise<void> {
+      await writeFile(planFile, (await readFile(planFile, 'utf8')).replace(from, to));
+      await updateState(onDisk(dir), (sections) => ({ ...sections, hasRun: true }));
+    },
   };
 }
 
@@ -100,7 +105,7 @@ test('a copy in the middle of a command never replaces a newer one', async (t) =
   await cp(dir, older, { recursive: true });
   await edit('version: 1', 'version: 1 # edited');
   await store();
-  await writeFile(join(older, 'quorate.yaml'), '# edited too\n', { flag: 'a' });
+  await updateState(onDisk(older), (sections) => ({ ...sections, hasRun: false }));
   await store(older);
   t.deepEqual(sequences(), [2, 2]);
 });

@@ -3,16 +3,7 @@
 import assert from 'node:assert';
 import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
-import {
-  appendFileSync,
-  cpSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { appendFileSync, cpSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Decrypter, generateIdentity, identityToRecipient } from 'age-encryption';
 import test, { type ExecutionContext } from 'ava';
@@ -61,8 +52,8 @@ test('each change stores a copy, from which another folder continues', async (t)
 
   appendFileSync(join(other, 'quorate.yaml'), '# not stored yet\n');
   await run(`pull --identity ${keyFile} --from ${copy}`, other);
-  const [former = ''] = readdirSync(join(other, 'retired'));
-  t.regex(readFileSync(join(other, 'retired', former, 'quorate.yaml'), 'utf8'), /not stored yet/);
+  t.regex(readFileSync(join(other, 'quorate.yaml'), 'utf8'), /not stored yet/);
+  t.false(existsSync(join(other, 'retired')));
   writeFileSync(join(folder, 'first.copy'), first);
   t.regex((await run(`pull --identity ${keyFile} --from ${folder}/first.copy`, other)).stderr, /newer than copy 1/);
 });
@@ -294,5 +285,75 @@ test('roles, permissions and time that a discarded copy has withdrawn stay withd
           { name: 'kim', roles: ['app', 'root'], until: { app: until } },
         ],
       });
+  }
+});
+
+/** Like `twoAdmins`, with the users eve and kim, and functions for the plan file. */
+async function withUsers(t: ExecutionContext) {
+  const admins = await twoAdmins(t);
+  const read = (dir: string): string => readFileSync(join(dir, 'quorate.yaml'), 'utf8');
+  const write = (dir: string, text: string): void => writeFileSync(join(dir, 'quorate.yaml'), text);
+  const edit = (dir: string, from: string, to: string): void => write(dir, read(dir).replace(from, to));
+  const access = `access:
+  roles: [{ name: app, permissions: [{ access: read, prefix: /a/ }] }]
+  users:
+    - { name: eve, roles: [app], until: { app: 2099-01-01 } }
+    - { name: kim, roles: [app] }
+`;
+  write(admins.ann, read(admins.ann) + access);
+  await admins.runOk('apply --yes', admins.ann);
+  await admins.pull(admins.bob, admins.ann);
+  const rolesIn = (dir: string): Record<string, string[]> =>
+    Object.fromEntries(
+      parse(read(dir)).access.users.map(({ name, roles = [] }: { name: string; roles?: string[] }) => [name, roles]),
+    );
+  return { ...admins, read, write, edit, rolesIn };
+}
+
+test("a pull keeps unapplied edits, and brings none of a colleague's", async (t) => {
+  const { ann, bob, runOk, pull, read, edit, rolesIn } = await withUsers(t);
+  edit(bob, '2099', '2098');
+  t.regex(await pull(bob, ann), /already has.*wait for quorate apply.*: access\.users\[eve\]\.until\.app/s);
+  edit(ann, '/a/', '/unreviewed/');
+  await runOk('user revoke kim app --yes', ann);
+  t.notRegex(await pull(bob, ann), /warning/);
+  t.deepEqual(rolesIn(bob), { eve: ['app'], kim: [] });
+  t.regex(read(bob), /^revision: 1$.*prefix: \/a\/.*2098/ms);
+
+  edit(ann, '2099', '2097');
+  await runOk('apply --yes', ann);
+  const [, former = ''] = /against (\S+), because .* conflicts .*until\.app/.exec(await pull(bob, ann)) ?? [];
+  t.regex(readFileSync(former, 'utf8'), /2098/);
+  t.regex(read(bob), /2097/);
+});
+
+test('a pull updates an outdated plan, and gives no revoked role back', async (t) => {
+  const { ann, bob, runOk, pull, read, write, edit, rolesIn } = await withUsers(t);
+  // Bob gets this edit through git, with a later one, before his DIR learns that it was applied.
+  edit(ann, 'kim, roles: [app]', 'kim, roles: [app, root]');
+  const committed = read(ann).replace('2099', '2098');
+  await runOk('apply --yes', ann);
+  await runOk('user revoke kim root --yes', ann);
+  for (const state of ['with an outdated DIR', 'with the newest copy']) {
+    write(bob, committed);
+    await pull(bob, ann);
+    t.deepEqual(rolesIn(bob), { eve: ['app'], kim: ['app'] }, state);
+    t.regex(read(bob), /^revision: 1$.*2098/ms, state);
+    t.notRegex(read(bob), /checksum/, state);
+  }
+  write(bob, committed);
+  t.regex((await runHere(['plan', '--dir', bob])).stderr, /the plan is outdated.*hint: .*quorate pull --identity/s);
+});
+
+test('a pull replaces an earlier plan, and one that only names the hosts', async (t) => {
+  const { ann, runOk, pull, read, write, edit } = await withUsers(t);
+  const earlier = read(ann);
+  edit(ann, 'kim, roles: [app]', 'kim, roles: []');
+  await runOk('apply --yes', ann);
+  for (const plan of [earlier, earlier.replace(/^admins:.*/ms, '')]) {
+    const fresh = temporaryFolder(t);
+    write(fresh, plan);
+    await pull(fresh, ann);
+    t.is(read(fresh), read(ann));
   }
 });

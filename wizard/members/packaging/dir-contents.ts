@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { listFolder } from '#pki';
-import { readRecord } from '../../dir/applied-plan.ts';
+import { readRecord, withoutSeal } from '../../dir/applied-plan.ts';
 import { type CopyLineage, copyId } from '../../dir/copy-lineage.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { generatedPaths } from '../../dir/gitignore.ts';
@@ -77,14 +77,16 @@ const ignoredSections = new Set(['upkeep', 'compaction', 'dirCopy', 'uploadedDir
 
 /**
  * Hashes the shared files, to detect changes to DIR. It skips kit files that contain DIR's path, which differs between
- * administrators.
+ * administrators. So do the pending edits, and the record's text therefore stands for the plan file.
  */
 export async function digestOf(entries: readonly TarEntry[]): Promise<string> {
+  const record = entries.find(({ path }) => path === layout.appliedPlanFile);
+  const applied = record && withoutSeal(Buffer.from((await readEntryContent(record)) ?? '').toString());
   const digest = createHash('sha256');
   for (const entry of entries.filter(
     ({ path, source }) => source !== undefined && !/^users\/.*\.(env|md|ps1)$/.test(path),
   )) {
-    const content = (await readEntryContent(entry)) ?? '';
+    const content = (entry.path === layout.planFile ? applied : undefined) ?? (await readEntryContent(entry)) ?? '';
     digest.update(`${entry.path}\0`);
     if (entry.path !== layout.stateFile) digest.update(content);
     else

@@ -1,16 +1,16 @@
 // Replaces the shared files of DIR with those of a copy, without losing a revocation.
 
 import assert from 'node:assert';
-import { rename, rm } from 'node:fs/promises';
+import { copyFile, realpath, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { ensureFolder, listSubfolders, pathExists, replaceFile, setMode } from '#pki';
+import { ensureFolder, listSubfolders, modeOf, pathExists, publicMode, readText, replaceFile, setMode } from '#pki';
 import { desiredArtifacts } from '../../artifacts/desired.ts';
 import { handlerOf } from '../../artifacts/kinds.ts';
 import { ancestorsAfter, type CopyLineage, compareCopies, isSupersededBy } from '../../dir/copy-lineage.ts';
 import { describeDirCopy } from '../../dir/dir-copy.ts';
 import { onDisk } from '../../dir/dir-state.ts';
-import { kitsFolder, pkiFolder, retiredPath, runFolder } from '../../dir/layout.ts';
+import { kitsFolder, pkiFolder, planFile, retiredPath, runFolder } from '../../dir/layout.ts';
 import type { Session } from '../../dir/session.ts';
 import { mergeUpkeepResults } from '../../dir/upkeep-record.ts';
 import { type AgeIdentity, decryptStream } from '../../members/packaging/age.ts';
@@ -25,6 +25,7 @@ import { unpackStream } from '../../members/packaging/tar.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
+import { mergeLocalEdits } from './local-edits.ts';
 import type { LatestDirCopies, VerifiedDirCopy } from './pull.ts';
 import { mergeRemovedUsers, mergeRevocations } from './revocations.ts';
 import { mergeWithdrawals } from './withdrawals.ts';
@@ -35,6 +36,8 @@ export interface PullResult {
   readonly hasCopy: boolean;
   /** Where the replaced files were moved. */
   readonly former?: string;
+  /** Why the plan file lacks some of its earlier edits. `former` has them. */
+  readonly lostEdits?: string;
   /** The serial numbers that only a discarded copy had revoked. They stay revoked. */
   readonly keptRevocations: readonly string[];
 }
@@ -94,14 +97,37 @@ async function folderWithCa(dir: string): Promise<string> {
   return last === undefined ? dir : join(dir, 'retired', last);
 }
 
+async function newRetiredFolder({ dir, now }: Session, kind: string): Promise<string> {
+  const base = join(dir, retiredPath(kind, now()));
+  let folder = base;
+  for (let count = 2; await pathExists(folder); count += 1) folder = `${base}-${count}`;
+  return folder;
+}
+
+async function writePlan(folder: string, text: string): Promise<void> {
+  const path = join(folder, planFile);
+  await replaceFile(await realpath(path).catch(() => path), text, (await modeOf(path)) ?? publicMode);
+}
+
+/** Updates an outdated plan file in a DIR that has the newest copy, as after a checkout of an older commit. */
+async function updatePlanFile(session: Session): Promise<Pick<PullResult, 'former' | 'lostEdits'>> {
+  const { dir } = session;
+  const merged = await mergeLocalEdits(onDisk(dir), onDisk(dir));
+  if (merged === undefined || merged.text === (await readText(join(dir, planFile)))) return {};
+  const former = await newRetiredFolder(session, 'plan');
+  await ensureFolder(former);
+  await copyFile(join(dir, planFile), join(former, planFile));
+  await writePlan(dir, merged.text);
+  return { former, ...(merged.loss !== undefined && { lostEdits: merged.loss }) };
+}
+
 /**
  * Replaces DIR's shared files with the files in `source`.
  * @returns Where the replaced files were moved, if there were any.
  */
-async function replaceSharedFiles({ dir, now }: Session, source: string): Promise<string | undefined> {
-  const base = join(dir, retiredPath('pull', now()));
-  let former = base;
-  for (let count = 2; await pathExists(former); count += 1) former = `${base}-${count}`;
+async function replaceSharedFiles(session: Session, source: string): Promise<string | undefined> {
+  const { dir } = session;
+  const former = await newRetiredFolder(session, 'pull');
   for (const path of sharedPaths) {
     if (await pathExists(join(dir, path))) {
       await ensureFolder(former);
@@ -129,13 +155,27 @@ async function installUnpacked(session: Session, copies: readonly Version[]): Pr
     : isSupersededBy(own.lineage, newest.lineage) || relations[0] === 'unknown';
   if (!isReplaced) {
     const keptRevocations = await absorb(session, own, hasCopy ? rivals : copies);
-    return { isChanged: keptRevocations.length > 0, hasCopy, keptRevocations };
+    const updated = await updatePlanFile(session);
+    return {
+      isChanged: keptRevocations.length > 0 || updated.former !== undefined,
+      hasCopy,
+      keptRevocations,
+      ...updated,
+    };
   }
   // Merge into the unpacked copy, so that DIR is unchanged if that fails.
   const keptRevocations = await absorb(session, newest, [{ ...own, folder: await folderWithCa(dir) }, ...rivals]);
   await mergeUpkeepResults(dir, newest.folder);
+  const merged = await mergeLocalEdits(onDisk(dir), onDisk(newest.folder));
+  if (merged !== undefined) await writePlan(newest.folder, merged.text);
   const former = await replaceSharedFiles(session, newest.folder);
-  return { isChanged: true, hasCopy: true, keptRevocations, ...(former !== undefined && { former }) };
+  return {
+    isChanged: true,
+    hasCopy: true,
+    keptRevocations,
+    ...(former !== undefined && { former }),
+    ...(merged?.loss !== undefined && { lostEdits: merged.loss }),
+  };
 }
 
 /**

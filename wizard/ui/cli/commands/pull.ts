@@ -1,17 +1,21 @@
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { ensureFolder } from '#pki';
 import { updateBundles } from '../../../artifacts/bundles.ts';
 import { isSupersededBy } from '../../../dir/copy-lineage.ts';
 import { describeDirCopy, fingerprintPattern, signingKeyFingerprint } from '../../../dir/dir-copy.ts';
 import { protectFromGit } from '../../../dir/gitignore.ts';
+import { planFile } from '../../../dir/layout.ts';
 import { withLock } from '../../../dir/lock.ts';
+import { listWaitingEdits } from '../../../dir/plan-store.ts';
 import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.ts';
 import { readLastDirCopy } from '../../../members/packaging/dir-contents.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { fixModesAndKitPaths, installDirCopy, type PullResult } from '../../../operations/sharing/install.ts';
 import { fetchLatestDirCopies, findLatestDirCopies, type LatestDirCopies } from '../../../operations/sharing/pull.ts';
+import { formatFields } from '../../../plan/differences.ts';
 import { sshArgumentSchema } from '../../../plan/operation-schema.ts';
 import { isFilesOnly, standalonePlan } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { escapeInvisible, pluralize } from '../../../util/format.ts';
 import type { Options } from '../catalogue/options.ts';
@@ -46,13 +50,18 @@ async function installAndReport(context: Context, copies: LatestDirCopies, ident
   await ensureFolder(dir);
   return withLock(dir, { command: 'pull', signal }, async () => {
     const result = await installDirCopy(context, copies, identity);
-    const { isChanged, hasCopy, former, keptRevocations } = result;
+    const { isChanged, hasCopy, former, lostEdits, keptRevocations } = result;
     const plan = await readPlan(context);
     await fixModesAndKitPaths(context, plan);
     await protectFromGit(dir, plan);
     if (hasCopy)
       terminal.say(`${dir} ${isChanged ? 'now has' : 'already has'} ${describeDirCopy(copies[0].header)}; verified`);
     if (former !== undefined) terminal.say(`its former files are in ${former}`);
+    if (lostEdits !== undefined)
+      terminal.warn(`check ${planFile} against ${join(former ?? dir, planFile)}, because ${lostEdits}`);
+    const edits = await listWaitingEdits(context);
+    if (edits.length > 0)
+      terminal.say(`${planFile} has edits that wait for ${command('apply')}: ${formatFields(edits)}`);
     if (keptRevocations.length > 0) {
       await updateBundles(plan, dirState);
       terminal.warn(`kept ${pluralize(keptRevocations.length, 'revocation')} that only one of the copies had`);
@@ -63,7 +72,7 @@ async function installAndReport(context: Context, copies: LatestDirCopies, ident
 }
 
 /**
- * Pulls DIR from the hosts only if they have a newer copy, so that edits in an up-to-date DIR are kept.
+ * Pulls DIR from the hosts only if they have a newer copy.
  * @returns Whether a newer copy was pulled.
  */
 export async function pullIfOutdated(context: Context, keyFile: string): Promise<boolean> {
