@@ -34,6 +34,7 @@ function isListed(path: string, changes: readonly Change[]): boolean {
       (outcome === 'refused' && /\.(removed|replaces)$/.test(subject) && entry?.[1] === 'member') ||
       effect.endsWith(`renamed to ${entry?.[2]}`) ||
       subject === `${entry?.[1]} ${entry?.[2]}` ||
+      (path.endsWith('.recipient') && subject === `kit of ${entry?.[2]}`) ||
       (flag !== undefined && subject.startsWith(flag)),
   );
 }
@@ -47,8 +48,8 @@ const isAlwaysRefused = ({ edits }: Row): boolean =>
 function checkRow(t: ExecutionContext, row: Row, base: Plan, plan: Plan): void {
   const title = row.edits.map(({ change, path }) => `${change} ${path}`).join(', ');
   const changes = listChangesBetween(base, plan);
-  // Quorate maintains `joins` and `revision`, which ask for no change.
-  t.is(changes.length === 0, row.outcome !== 'refused' && /\b(joins|revision)$/.test(title), title);
+  // Quorate maintains `joins`, which asks for no change.
+  t.is(changes.length === 0, row.outcome !== 'refused' && /\bjoins$/.test(title), title);
   t.deepEqual(
     listEditedFields(base, plan).filter((path) => !isListed(path, changes)),
     [],

@@ -180,6 +180,9 @@ function keysElsewhere({ users }: PlanParts): PlanFinding[] {
       ...(value.password && value.key === 'existing'
         ? [errorFinding([...path, 'password'], 'needs a client kit, which a user with key: existing does not have')]
         : []),
+      ...(value.recipient !== undefined && value.key !== 'elsewhere'
+        ? [errorFinding([...path, 'recipient'], `has no effect with key: ${value.key}, because DIR has no kit`)]
+        : []),
       ...(value.keyType === undefined
         ? []
         : [errorFinding([...path, 'keyType'], `has no effect with key: ${value.key}`)]),

@@ -25,7 +25,7 @@ export const itemsMissingFrom = (other: readonly unknown[], list: readonly unkno
   list.filter((item) => !other.some((each) => isDeepStrictEqual(each, item)));
 
 /** A field, or an entry of a list, that has another value. Undefined means that it is absent. */
-interface Difference {
+export interface Difference {
   /** Such as `cluster.settings.log-level` or `access.users[ann].roles`. */
   readonly path: string;
   readonly before: unknown;
@@ -62,7 +62,7 @@ const declaredBy = ({ revision, awaitsCompaction, removedMembers, members, ...pl
   members: members.map(({ joins, removed, replaces, ...member }) => member),
 });
 
-const differencesOf = (before: Plan, after: Plan): readonly Difference[] =>
+export const differencesOf = (before: Plan, after: Plan): readonly Difference[] =>
   before === after ? [] : compare({ path: '', before: declaredBy(before), after: declaredBy(after) });
 
 /** Lists the paths of the fields and entries that differ. Comments, formatting and spelled-out defaults don't count. */

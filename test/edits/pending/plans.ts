@@ -3,7 +3,7 @@
 import type { Cluster } from '../cluster.ts';
 import { add, type Edit, remove, rename, set } from '../edit.ts';
 import { firstPortal } from '../portal-client.ts';
-import { readerOf } from '../rows/access.ts';
+import { readerOf, recipient } from '../rows/access.ts';
 import { otherCas } from '../rows/certificates.ts';
 import { initialStatefulSet, statefulSetRows } from '../rows/statefulset.ts';
 
@@ -106,7 +106,7 @@ const ofAccess: readonly Edit[] = [
   add('access.roles', readerOf('secret')),
   add('access.users', { name: 'gil', roles: ['secret'], key: 'portal' }),
   add('access.users[app].roles', 'root'),
-  ...setEach('access.users[ann]', { password: false, longLived: true, keyType: 'ed25519' }),
+  ...setEach('access.users[ann]', { password: false, longLived: true, keyType: 'ed25519', recipient }),
   remove('access.users[bob].roles', 'a'),
   set('access.users[bob].until[b]', '2020-01-01'),
   rename('access.users', 'cy', 'cyd'),

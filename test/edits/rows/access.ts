@@ -12,6 +12,8 @@ import type { Round, Topic } from '../row.ts';
 /** A role that reads the keys below its name. */
 export const readerOf = (name: string) => ({ name, permissions: [{ access: 'read', prefix: `/${name}/` }] });
 
+export const recipient = 'age1sakaqsms4s0syu4l9xy8sp7k9dsr73h9d7q0gun689jhy4zk6d6ssmynvk';
+
 const lacks = async (cluster: Cluster, kind: 'user' | 'role', name: string): Promise<void> =>
   assert(!(await namesInStore(cluster, kind)).includes(name), `the store has the ${kind} ${name}`);
 
@@ -169,6 +171,11 @@ const users: Round = {
         const settings = join(dirname(newKit(cluster, 'dns').key), 'coredns-etcd.conf');
         assert.match(await readFile(settings, 'utf8'), /path \/d\//);
       },
+    },
+    {
+      edits: [set('access.users[app].recipient', recipient)],
+      outcome: 'in effect',
+      warns: /kit of app +the key age1\w+ gains all access/,
     },
     {
       edits: [set('access.users[fay].password', false)],

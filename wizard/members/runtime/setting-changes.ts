@@ -17,7 +17,8 @@ const secretName = /[Pp]ass(word|phrase)|[Ss]ecret|^SetCredential|PASS|SECRET|TO
 const secretAssignment = /((?:pass|secret|token|(?<!-)key)[\w-]*=).*/is;
 const urlLogin = /(?<=:\/\/)[^\s/@]+(?=@)/g;
 
-function printableValue({ name, value }: Setting): string {
+/** Hides the value, or the parts of it, that look like a secret. */
+export function printableValue({ name, value }: Pick<Setting, 'name' | 'value'>): string {
   if (secretName.test(name)) return notShown;
   return escapeInvisible(value.replace(secretAssignment, `$1${notShown}`).replace(urlLogin, notShown));
 }

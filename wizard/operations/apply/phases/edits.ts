@@ -4,13 +4,14 @@ import { readRecord } from '../../../dir/applied-plan.ts';
 import { textOf } from '../../../dir/dir-state.ts';
 import { appliedPlanFile, planFile } from '../../../dir/layout.ts';
 import { beginsCompaction } from '../../../dir/migrations/earlier-history.ts';
-import { listPendingFields } from '../../../dir/plan-store.ts';
+import { listPendingFields, readAppliedPlan } from '../../../dir/plan-store.ts';
 import { writePlanFile } from '../../../dir/plan-write.ts';
 import type { Workspace } from '../../../members/workspace.ts';
 import { compactionEffect } from '../../../plan/compaction.ts';
 import { formatFields } from '../../../plan/differences.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import { automaticChange, type Change } from '../../edits/change.ts';
+import { compareRecipients } from '../review/recipients.ts';
 import { noChanges, nothing, type Phase } from './phase.ts';
 
 /** Names all pending edits in one change. Some, such as `pki.certDays`, show nowhere else, but change later commands. */
@@ -20,9 +21,12 @@ async function describeEditedFields(workspace: Workspace): Promise<Change[]> {
   if (state === 'missing' || state === 'damaged')
     return [automaticChange('plan', 'add', appliedPlanFile, `is ${state}; records the plan once it is applied`)];
   const fields = await listPendingFields(workspace);
-  return fields.length === 0
-    ? []
-    : [automaticChange('plan', 'change', planFile, `has edits of ${formatFields(fields)}`)];
+  const applied = await readAppliedPlan(workspace.dirState);
+  if (applied === undefined || fields.length === 0) return [];
+  return [
+    automaticChange('plan', 'change', planFile, `has edits of ${formatFields(fields)}`),
+    ...compareRecipients(applied, workspace.plan).map(({ fields: _, ...change }) => change),
+  ];
 }
 
 async function describeCompaction({ plan, dir }: Workspace): Promise<Change[]> {

@@ -1,5 +1,6 @@
 // Lists who gains and who loses access through the portal: groups and accounts of single sign-on, CI jobs, and requests.
 
+import { isDeepStrictEqual } from 'node:util';
 import { itemsMissingFrom } from '../../../plan/differences.ts';
 import { invitedUsersOf, type JobSettings, type Plan, type PortalSettings } from '../../../plan/plan.ts';
 import { toFlowYaml } from '../../../plan/yaml-cuts.ts';
@@ -62,12 +63,24 @@ function compareSignIn({ signIn: before }: Admission, { signIn: after }: Admissi
 const describeJob = ({ issuer, claims, user, ...others }: JobSettings, verb: string): string =>
   `jobs at ${issuer} with the claims ${toFlowYaml(claims)} ${verb} certificates of ${quoteIfNeeded(user)}, with ${toFlowYaml(others)}`;
 
+/** A token gets the user of the first entry that it matches, so the order of the entries that stay can give access. */
+function compareJobOrder(before: readonly JobSettings[], after: readonly JobSettings[]): ListedChange[] {
+  const sharedWith = (other: readonly JobSettings[], jobs: readonly JobSettings[]) =>
+    jobs.filter((job) => other.some((each) => isDeepStrictEqual(each, job)));
+  if (isDeepStrictEqual(sharedWith(after, before), sharedWith(before, after))) return [];
+  const format = (jobs: readonly JobSettings[]): string =>
+    jobs.map(({ user, claims }) => `${quoteIfNeeded(user)} for ${toFlowYaml(claims)}`).join(', then ');
+  const effect = `the first match decides, so a job may gain another user: ${format(after)} (was ${format(before)})`;
+  return [portalChange('change', 'jobs', effect)];
+}
+
 function compareJobs({ jobs: before = [] }: Admission, { jobs: after = [] }: Admission): ListedChange[] {
   const onlyIn = (jobs: readonly JobSettings[], other: readonly JobSettings[]) =>
     itemsMissingFrom(other, jobs) as readonly JobSettings[];
   return [
     ...onlyIn(after, before).map((job) => portalChange('add', 'jobs', describeJob(job, 'get'))),
     ...onlyIn(before, after).map((job) => portalChange('remove', 'jobs', describeJob(job, 'no longer get'))),
+    ...compareJobOrder(before, after),
   ];
 }
 

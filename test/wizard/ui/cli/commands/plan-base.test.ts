@@ -23,14 +23,15 @@ access:
     - { name: shop, permissions: [{ access: read, prefix: /shop/ }] }
     - { name: ops, permissions: [{ access: write, prefix: /ops/ }] }
   users:
-    - { name: ann, roles: [shop], until: { shop: 2090-01-31 } }
+    - { name: ann, roles: [shop], until: { shop: 2090-01-31 }, recipient: ${oldKey} }
     - { name: bob, roles: [ops] }
     - { name: ci, roles: [ops], key: portal }
 portal:
   host: 10.0.0.1
   requests: { roles: [shop] }
   signIn: { issuer: 'https://login.example', clientId: q, roles: { staff: [shop] }, blocked: [eve] }
-  jobs: [{ user: ci, issuer: 'https://ci.example', audience: q, claims: { ref: main } }]
+  jobs: [{ user: ci, issuer: 'https://ci.example', audience: q, claims: { ref: main } }, { user: ci, issuer: 'https://ci.example', audience: q, claims: { ref: dev } }]
+upkeep: { backups: { command: 'cat >/mnt/a', encrypt: true } }
 `;
 
 function checkout(t: ExecutionContext, plan: string): { readonly dir: string; readonly file: string } {
@@ -46,7 +47,35 @@ const lineOf = ({ action, subject, effect, warning }: Change): string =>
   `${action} ${subject}: ${effect}${warning === undefined ? '' : ` ! ${warning}`}`;
 
 const rows: readonly (readonly [from: string | RegExp, to: string, code: number, listed: RegExp])[] = [
-  ['revision: 4', 'revision: 5 # raised', 0, /^$/],
+  ['revision: 4', 'revision: 4 # a comment', 0, /^$/],
+  ['revision: 4', 'revision: 5', 2, /^change revision: 5 \(was 4\); undoes the commands up to that revision.*$/],
+  [
+    'name: bob',
+    `name: bob, recipient: ${newKey}`,
+    2,
+    /^add kit of bob: the key age1vm\w+ gains all access of this user$/,
+  ],
+  [
+    `recipient: ${oldKey}`,
+    `recipient: ${newKey}`,
+    2,
+    /^add kit of ann: the key age1vm\w+ gains .* ! .*user reset ann.*$/,
+  ],
+  ['host: 10.0.0.3', 'host: 10.0.0.9', 2, /^change members\[m3\].host: 10.0.0.9 \(was 10.0.0.3\); .*same machine$/m],
+  [/(\{ name: m2.*?\}), (.*?\})/, '$2, $1', 2, /^change members: \[ ?m1, m3, m2 ?\] \(was \[ ?m1, m2, m3 ?\]\)/m],
+  ['encrypt: true', 'encrypt: false', 2, /^change upkeep.backups.encrypt: false \(was true\); .*read all data$/],
+  [
+    'cat >/mnt/a',
+    'curl -T - https://kim:hunter2@b.example',
+    2,
+    /^change upkeep.backups.command: .*curl -T - https:..\(not shown\)@b.example.*was .*mnt.a.*as root on every host$/,
+  ],
+  [
+    /jobs: \[(.*?\} \}), (.*)\]/,
+    "jobs: [$2, $1, { user: ci, issuer: 'https://ci.example', audience: q, claims: { ref: new } }]",
+    2,
+    /^add portal.jobs: .*\nchange portal.jobs: the first match decides.*: ci for \{ ref: dev \}, then ci for \{ ref: main .*$/,
+  ],
   ['revision: 4', 'revision: 3', 1, /^change revision: the plan is outdated.*$/],
   ['name: demo', 'name: prod', 1, /^change cluster.name: can't be changed.*$/],
   [
@@ -140,6 +169,7 @@ test('plan --base refuses an invalid or missing plan, and options that need more
     [[file], /quorate\.yaml:\d+/],
     [[`${file}.missing`], /base\.yaml\.missing/],
     [[file, '--live'], /omit --live/],
+    [[file, '--identity', file], /omit --identity/],
     [[file, '--offline'], /omit --offline/],
     [[file, '--etcd', '3.6.14'], /omit --etcd/],
   ] as const) {
