@@ -98,7 +98,7 @@ export {
   type SerialReservation,
   stateOf,
 } from './ledger/entry.ts';
-export { currentUsername, Ledger } from './ledger/ledger.ts';
+export { currentUsername, Ledger, withUsername } from './ledger/ledger.ts';
 export type { LedgerQuery, LedgerSortOrder } from './ledger/query.ts';
 export type { CrlState } from './ledger/revocations.ts';
 export { newSerial, parseSerial } from './ledger/serials.ts';

@@ -1,6 +1,7 @@
 // The ledger: all issued certificates and reserved serials of a CA. Entries are durable before a certificate is used.
 // Several processes may open it at once.
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { KeyObject } from 'node:crypto';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -61,10 +62,15 @@ interface LedgerOptions {
   readonly serial?: (now: Date) => string;
 }
 
-/** The current user's name in the operating system. */
+const givenUsername = new AsyncLocalStorage<string>();
+
+/** Records this name as the author of what `work` does. A pipeline's account says nothing about who has started it. */
+export const withUsername = <Result>(name: string, work: () => Result): Result => givenUsername.run(name, work);
+
+/** The name from `withUsername`, or else the current user's name in the operating system. */
 export function currentUsername(): string {
   try {
-    return userInfo().username;
+    return givenUsername.getStore() ?? userInfo().username;
   } catch {
     return `uid ${process.getuid?.() ?? 'unknown'}`;
   }

@@ -15,3 +15,13 @@ send_backup() {
   [ -f "$1" ] || fail "there is no backup $1"
   cat "$1"
 }
+
+# The snapshot is on standard input, and $1 is its SHA-256. It gets the name $3 in the folder $2. Only the default folder
+# is created, because another may be a disk that is not mounted.
+store_backup() {
+  [ "$2" != "/var/backups/$prefix" ] || private_folder "$2"
+  [ -d "$2" ] || fail "there is no folder $2"
+  receive "$1" "$2"
+  sync "$received"
+  mv "$received" "$2/$3"
+}

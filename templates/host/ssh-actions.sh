@@ -17,7 +17,7 @@ run_action() {
     lease | end_lease | copy_header | start_upkeep | list_backups | send_backup | send_release) "$action" "$@" ;;
     foreign_process | foreign_unit | foreign_file) "$action" "$@" ;;
     # These take the lock once their input is complete.
-    take_over | receive_data | store_copy) "$action" "$@" ;;
+    take_over | receive_data | store_copy | store_backup) "$action" "$@" ;;
     inspect) lock; inspect; unmounted_fact; [ "$run $command" != "systemd etcd" ] || foreign_facts ;;
     stop | start_alone | remove_tools | set_new_cluster | set_initial_cluster) lock; "$action" "$@" ;;
     retire_member | use_data | send_data | patch_log) lock; "$action" "$@" ;;

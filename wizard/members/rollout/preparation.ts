@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import { ClusterError, type EtcdClient } from '#cluster';
 import { ensureFolder, pathExists } from '#pki';
+import { currentJob } from '../../dir/job.ts';
 import { effectiveSettings, type Member } from '../../plan/plan.ts';
 import { mapConcurrent } from '../../util/concurrent.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -58,7 +59,11 @@ async function saveBackup({ workspace, client }: PreparationSite): Promise<void>
   const path = join(folder, snapshotName(plan.cluster.name, now()));
   const { endpoint } = await chooseSnapshotSource(client, signal);
   await saveSnapshot({ client, endpoint, path, force: true, signal, progress: () => {} });
-  report.done(`saved a snapshot to ${path}`);
+  const { driver } = workspace.runtime;
+  if (currentJob() === undefined || driver.kind !== 'ssh') return report.done(`saved a snapshot to ${path}`);
+  // A job's own files are deleted when it ends.
+  const stored = await (await driver.openSharedHosts(workspace)).storeSnapshot(path);
+  report.done(`saved a snapshot to ${stored.path} on the hosts of ${formatNames(stored.names)}`);
 }
 
 /** Waits until every member reports versions that pass the test. */

@@ -68,7 +68,12 @@ export interface SharedHosts extends CopyStore {
    * Runs `work` while holding a lease on the hosts, which keeps other administrators from changing the cluster.
    * @throws {@link WizardError} `busy` if another administrator holds the lease for too long.
    */
-  withLease<Result>(who: string, work: () => Promise<Result>): Promise<Result>;
+  withLease<Result>(who: string, work: () => Promise<Result>, waitMs?: number): Promise<Result>;
+  /**
+   * Uploads a snapshot to the hosts' backups, and returns the members whose hosts have it at `path`.
+   * @throws {@link WizardError} `host-failed` if no host accepts it.
+   */
+  storeSnapshot(file: string): Promise<{ readonly names: readonly string[]; readonly path: string }>;
   /** Lets these members' hosts pass their copy on to the backups now, and not at their next upkeep. */
   forwardCopy(members: readonly string[]): Promise<void>;
 }

@@ -36,12 +36,14 @@ const maxDivergedCopies = 8;
  * Finds the newest copies that are signed by a key with one of the `fingerprints`. It throws `files-refused` if there
  * is no such copy, or if the newest is damaged.
  * @param place - A copy, or a folder that contains copies.
+ * @param cluster - The cluster to choose, if there are copies of several.
  */
 export async function findLatestDirCopies(
   { report }: Pick<Session, 'report'>,
   place: string,
   fingerprints: readonly string[],
   where = place,
+  cluster?: string,
 ): Promise<LatestDirCopies> {
   const names = (await isFolder(place)) ? await readdir(place, { recursive: true }) : undefined;
   const paths = names?.filter((name) => name.endsWith('.copy')).map((name) => join(place, name)) ?? [place];
@@ -50,7 +52,9 @@ export async function findLatestDirCopies(
     const header = await readDirCopyHeader(path);
     if (header !== undefined) signed.push({ path, header });
   }
-  const own = signed.filter(({ header }) => fingerprints.includes(fingerprintOf(header)));
+  const trusted = signed.filter(({ header }) => fingerprints.includes(fingerprintOf(header)));
+  const named = trusted.filter(({ header }) => header.cluster === cluster);
+  const own = named.length > 0 ? named : trusted;
   const refuse = (what: string, hint: string): never => {
     throw new WizardError('files-refused', what, { hint });
   };
@@ -98,6 +102,7 @@ export async function fetchLatestDirCopies(
   plan: Plan,
   hosts: readonly SshTarget[],
   fingerprints: readonly string[],
+  cluster?: string,
 ): Promise<LatestDirCopies> {
   return withTemporaryFolder(async (folder) => {
     const script =
@@ -113,6 +118,6 @@ export async function fetchLatestDirCopies(
       await fetch(host, at).catch((error: unknown) => failures.push(asHostError(error)));
     if (failures.length === hosts.length) throw failures[0];
     for (const { message } of failures) session.report.say(`warning: ${message}`);
-    return await findLatestDirCopies(session, folder, fingerprints, hosts.map(({ name }) => name).join(', '));
+    return await findLatestDirCopies(session, folder, fingerprints, hosts.map(({ name }) => name).join(', '), cluster);
   });
 }

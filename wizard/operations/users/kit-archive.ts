@@ -7,6 +7,7 @@ import { applicationFiles } from '../../artifacts/application-kit.ts';
 import { removeRelocation } from '../../artifacts/kit-relocation.ts';
 import { kitFiles } from '../../dir/layout.ts';
 import { generatePassword } from '../../dir/passwords.ts';
+import type { AgeIdentity } from '../../members/packaging/age.ts';
 import { applicationNames } from '../../plan/applications.ts';
 import { userNameRule } from '../../plan/rules.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -46,11 +47,7 @@ const shape = z
 
 type KitArchive = z.infer<typeof shape>;
 
-/**
- * Writes the client kit as one encrypted file.
- * @returns The generated passphrase.
- */
-export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
+export async function readKit(dir: string, name: string): Promise<KitArchive> {
   const { environment } = kitFiles(name);
   const paths = kitPaths(name);
   const texts = await Promise.all(paths.map((path) => readTextIfPresent(join(dir, path))));
@@ -63,8 +60,16 @@ export async function writePackedKit(dir: string, name: string, file: string): P
       return [[basename(path), path === environment ? removeRelocation(text, name) : text] as const];
     }),
   );
+  return { kit: 1, name, files };
+}
+
+/**
+ * Writes the client kit as one encrypted file.
+ * @returns The generated passphrase.
+ */
+export async function writePackedKit(dir: string, name: string, file: string): Promise<string> {
   const passphrase = generatePassword();
-  await writeNewFile(file, await packKit({ kit: 1, name, files }, passphrase), privateMode);
+  await writeNewFile(file, await packKit(await readKit(dir, name), passphrase), privateMode);
   return passphrase;
 }
 
@@ -95,21 +100,46 @@ export async function packKit(archive: KitArchive, passphrase: string): Promise<
   return encrypter.encrypt(JSON.stringify(shape.parse(archive)));
 }
 
+/** Like `packKit`, for an age public key. */
+export async function encryptKit(archive: KitArchive, recipient: string): Promise<Uint8Array> {
+  const encrypter = new Encrypter();
+  encrypter.addRecipient(recipient);
+  return encrypter.encrypt(JSON.stringify(shape.parse(archive)));
+}
+
+/** Whether a packed kit is encrypted to an age key, and not with a passphrase. */
+export const needsIdentity = (bytes: Uint8Array): boolean =>
+  /^age-encryption\.org\/v1\n-> (?!scrypt )/.test(Buffer.from(bytes.subarray(0, 40)).toString('latin1'));
+
+function wrongSecretError(secret: string | AgeIdentity, where: string, cause: unknown): WizardError {
+  const [what, hint] =
+    typeof secret === 'string'
+      ? [
+          `wrong passphrase for ${where}`,
+          'the passphrase was shown when the kit was created; if it is lost, ask for a new kit',
+        ]
+      : [
+          `${where} is not encrypted to the key in ${secret.path}`,
+          'use the key whose public key is your recipient in the plan',
+        ];
+  return new WizardError('answer-refused', `${what}, or the file is damaged`, { hint, cause });
+}
+
 /**
- * Decrypts and validates a packed kit. It throws `answer-refused` if the passphrase is wrong, or `files-refused` if the
+ * Decrypts and validates a packed kit. It throws `answer-refused` if the passphrase or key is wrong, or `files-refused` if the
  * data is not a packed kit.
  */
-export async function unpackKit(bytes: Uint8Array, passphrase: string, where: string): Promise<KitArchive> {
+export async function unpackKit(bytes: Uint8Array, secret: string | AgeIdentity, where: string): Promise<KitArchive> {
   if (bytes.length > maxBytes || !Buffer.from(bytes.subarray(0, 21)).equals(Buffer.from('age-encryption.org/v1')))
     throw noArchive(where);
   const decrypter = new Decrypter();
-  decrypter.addPassphrase(passphrase);
   let text: string;
   try {
+    if (typeof secret === 'string') decrypter.addPassphrase(secret);
+    else for (const key of secret.keys) decrypter.addIdentity(key);
     text = await decrypter.decrypt(bytes, 'text');
   } catch (cause) {
-    const hint = 'the passphrase was shown when the kit was created; if it is lost, ask for a new kit';
-    throw new WizardError('answer-refused', `wrong passphrase for ${where}, or the file is damaged`, { hint, cause });
+    throw wrongSecretError(secret, where, cause);
   }
   try {
     return shape.parse(JSON.parse(text));

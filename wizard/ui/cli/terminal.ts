@@ -84,6 +84,7 @@ export class Terminal {
   /** What `capture` has collected so far. Undefined while messages are printed. */
   #captured: string | undefined;
   readonly #saidOnce = new Set<string>();
+  readonly #pathNames = new Map<string, string>();
   /** When progress was last printed, or the operation began. */
   #saidAt: number | undefined;
 
@@ -323,6 +324,11 @@ export class Terminal {
     return relativeToCwd(absolute);
   }
 
+  /** Replaces a temporary path in all further messages, because it is gone when they are read. */
+  showPathAs(path: string, name: string): void {
+    this.#pathNames.set(path, name).set(this.path(path), name);
+  }
+
   /** Formats a path for stdout. It stays absolute if output is redirected, for scripts. */
   resultPath(absolute: string): string {
     return this.isOnScreen ? this.path(absolute) : absolute;
@@ -337,7 +343,8 @@ export class Terminal {
 
   /** Escapes control characters, because the text may contain untrusted names and messages. */
   #harmless(text: string): string {
-    return this.#colors ? escapeInvisibleKeepColors(text) : escapeInvisible(text);
+    const named = [...this.#pathNames].reduce((all, [path, name]) => all.replaceAll(path, () => name), text);
+    return this.#colors ? escapeInvisibleKeepColors(named) : escapeInvisible(named);
   }
 
   paint(style: Style, text: string): string {

@@ -10,6 +10,8 @@ export interface Caller {
   readonly program: string;
   /** From `--dir` or QUORATE_DIR; undefined where DIR is the default. */
   readonly dir: string | undefined;
+  /** The options with which a job runs `apply` and `plan`, instead of `--dir`. */
+  readonly jobOptions?: readonly string[];
 }
 
 /** Something to do next. Code that offers or runs it reads `command`, never the text. */
@@ -43,10 +45,15 @@ export const withDir = <Result>(dir: string, work: () => Result): Result => with
 /** A placeholder for several values, such as `NAME…`, is not quoted. */
 const quoteWord = (word: string): string => (/^[A-Z=-]+…$/.test(word) ? word : quoteShellIfNeeded(word));
 
+/** A job can't edit its plan. */
+const canRunAsJob = ([name, ...options]: readonly string[]): boolean =>
+  (name === 'apply' || name === 'plan') && !options.some((word) => ['--set', '--listen', '--san'].includes(word));
+
 /** Like `command`, for a list of arguments. */
 export function renderCommand(words: readonly string[]): string {
-  const { program, dir } = callers.getStore() ?? defaultCaller;
-  const all = dir === undefined ? words : [...words, '--dir', dir];
+  const { program, dir, jobOptions } = callers.getStore() ?? defaultCaller;
+  const dirOptions = dir === undefined ? [] : ['--dir', dir];
+  const all = [...words, ...(jobOptions !== undefined && canRunAsJob(words) ? jobOptions : dirOptions)];
   return [program, ...all.map(quoteWord)].join(' ');
 }
 

@@ -48,6 +48,7 @@ type ScriptAction =
   | 'end_lease'
   | 'copy_header'
   | 'store_copy'
+  | 'store_backup'
   | 'start_upkeep'
   | 'set_new_cluster'
   | 'start'

@@ -21,14 +21,17 @@ import { warnOfAlarms } from '../../../operations/start/alarms.ts';
 import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
+import { isBeforeWork } from '../../../util/errors/work.ts';
+import { applyEffects, isJob } from '../catalogue/apply.ts';
 import type { Options } from '../catalogue/options.ts';
-import { parseReleaseOptions } from '../catalogue/options.ts';
-import type { Context } from '../command.ts';
+import { parseReleaseOptions, resolveOptionalPath } from '../catalogue/options.ts';
+import { type Context, callOf } from '../command.ts';
 import { confirm, confirmChange } from '../prompts/ask.ts';
 import type { CommandResult } from '../result.ts';
 import type { Terminal } from '../terminal.ts';
 import { editWords, readApplyTarget } from './apply-edits.ts';
-import { describeMatch, printChanges, printChangeWarnings, sayNewKits } from './changes.ts';
+import { checkKitsFolder, findCreatedFiles, handOutKits } from './apply-kits.ts';
+import { describeMatch, printChanges, printChangeWarnings } from './changes.ts';
 import { revocationPrompt } from './confirm.ts';
 import { describeLeftChanges, suggestStart } from './installation-steps.ts';
 
@@ -37,6 +40,17 @@ export const startsCluster = ({ interactive }: Terminal, given: Options<'apply' 
   given.live === true || (interactive && given.yes !== true && given.json !== true);
 
 export async function applyCommand(context: Context, given: Options<'apply'>): Promise<CommandResult> {
+  if (given.kits === '') throw usageError('--kits is empty', 'give it a folder, or omit it');
+  if (!isJob(given)) return applyInDir(context, given);
+  const [edit] = editWords(given);
+  if (edit !== undefined)
+    throw usageError(`${edit} would edit only a temporary copy of the plan`, 'edit the file instead');
+  const { runAsJob } = await import('./job.ts');
+  const call = callOf({ name: 'apply', effects: applyEffects }, given);
+  return runAsJob(context, given, call, (inner) => applyInDir(inner, given));
+}
+
+async function applyInDir(context: Context, given: Options<'apply'>): Promise<CommandResult> {
   const { terminal } = context;
   const { workspace, savedText } = await readApplyTarget(context, given);
   const release = parseReleaseOptions(given);
@@ -59,6 +73,8 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
     terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))
     terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
+  const kits = resolveOptionalPath(given.kits);
+  await checkKitsFolder(workspace, kits);
   const listed = await listApplicableChanges(workspace, options);
   if (listed.isIdle && namesRelease) throw usageError('a release is only installed with --live', 'add --live');
   const ofMembers = listed.changes.filter((change) => change.kind === 'member' && isAutomatic(change));
@@ -68,7 +84,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
       `omit it, or apply only users and roles: ${command('access apply --no-restart')}`,
     );
   await reviewChanges(context, given, workspace, listed);
-  const result = await applyAndReport(context, workspace, listed);
+  const result = await applyAndReport(context, workspace, listed, kits);
   if (listed.isIdle && result.exitCode === undefined) await suggestStart(terminal, await reopenWorkspace(workspace));
   return result;
 }
@@ -106,6 +122,7 @@ const confirmedCommand = (given: Options<'apply'>): string[] => [
   '--yes',
   ...(given.restart === false ? ['--no-restart'] : []),
   ...(given.allowDowngrade ? ['--allow-downgrade'] : []),
+  ...(given.kits === undefined ? [] : ['--kits', given.kits]),
   ...editWords(given),
   ...releaseWords(parseReleaseOptions(given)),
 ];
@@ -114,17 +131,30 @@ const confirmedCommand = (given: Options<'apply'>): string[] => [
 export const confirmChanges = (changes: readonly Change[]): Promise<boolean> =>
   (changes.some(({ warning }) => warning !== undefined) ? confirmChange : confirm)('Apply these changes?');
 
-/** Makes changes that were confirmed. */
+/**
+ * Makes changes that were confirmed.
+ * @param kits - The folder of `--kits`.
+ */
 export async function applyAndReport(
   context: Context,
   workspace: Workspace,
   listed: ChangeSet,
+  kits?: string,
 ): Promise<CommandResult> {
   const { terminal, dir } = context;
   const { changes, steps, live, isIdle } = listed;
   terminal.holdMessages();
   const compare = isIdle ? undefined : await watchAccess(workspace, undefined, listed.storeAccess);
-  const left = await applyChanges(workspace, listed);
+  // Users and roles are applied even if a host fails, and the next apply would not list them again.
+  const reportPart = async (): Promise<void> => {
+    reportDifference(terminal, (await compare?.()) ?? []);
+    await handOutKits(context, workspace, await findCreatedFiles(dir, steps), kits);
+  };
+  const left = await applyChanges(workspace, listed).catch(async (error: unknown) => {
+    if (!isBeforeWork() && !context.signal.aborted)
+      await reportPart().catch(({ message }: Error) => terminal.detail(`the applied part is unknown: ${message}`));
+    throw error;
+  });
   if (listed.savedText !== undefined) terminal.done(`updated ${terminal.path(join(dir, planFile))}`);
   const difference = (await compare?.()) ?? [];
   reportDifference(terminal, difference);
@@ -139,7 +169,7 @@ export async function applyAndReport(
   });
   const { plan } = workspace;
   if (left.length > 0 && steps.length > 0) terminal.done(`wrote the files in ${terminal.path(dir)}`);
-  if (!isIdle || !createsAuthority(steps)) sayNewKits(context, plan, steps);
+  await handOutKits(context, workspace, isIdle && createsAuthority(steps) ? [] : steps, kits);
   if (left.length > 0) {
     const footer = await describeLeftChanges(terminal, workspace, { changes: left, live });
     const summary = { headline: `${plan.cluster.name} does not match its plan yet`, isDone: false, verifications };

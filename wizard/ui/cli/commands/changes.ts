@@ -3,12 +3,14 @@
 import { join } from 'node:path';
 import type { Verification } from '../../../access/probes/verification.ts';
 import type { ApplyStep } from '../../../artifacts/apply.ts';
+import { currentJob } from '../../../dir/job.ts';
 import { kitFiles, kitsFolder } from '../../../dir/layout.ts';
 import type { ChangeSet } from '../../../operations/apply/phases/phase.ts';
 import type { Change } from '../../../operations/edits/change.ts';
 import { isAutomatic } from '../../../operations/edits/change.ts';
 import { isAnyReachable } from '../../../operations/member-state/live.ts';
 import type { Plan } from '../../../plan/plan.ts';
+import { command } from '../../../util/errors/hints.ts';
 import { formatNames, pluralize } from '../../../util/format.ts';
 import type { Context } from '../command.ts';
 import type { Outcome } from '../layout.ts';
@@ -76,8 +78,14 @@ export function sayNewKits({ terminal, dir }: Context, plan: Plan, steps: readon
   const written = steps.filter(({ action }) => action === 'create' || action === 'replace');
   const paths = new Set(written.map(({ artifact }) => artifact.path));
   const names = plan.access.users.map(({ name }) => name).filter((name) => paths.has(kitFiles(name).certificate));
-  if (names.length > 0)
+  if (names.length === 0) return;
+  if (currentJob() === undefined) {
     terminal.say(`new client kits to hand out, in ${terminal.path(join(dir, kitsFolder))}: ${formatNames(names)}`);
+    return;
+  }
+  terminal.say(`new client kits to hand out: ${formatNames(names)}`);
+  const exportLine = command('user export', names.length === 1 ? names.join() : 'NAME');
+  terminal.next('in your checkout', command('pull --identity KEY'), exportLine);
 }
 
 /** Returns the warnings of these changes, and the hints for those that `printChanges` has marked with "!". */

@@ -16,13 +16,19 @@ import { printChangeLines, printChangeWarnings } from './changes.ts';
 
 /** @throws {@link WizardError} `usage` if an option needs more than the two plans. */
 export function requireOnlyBase(given: Options<'plan'>): void {
-  const other = (['live', 'offline', 'etcd', 'program', 'node'] as const).find((name) => given[name] !== undefined);
+  const other = (['live', 'offline', 'etcd', 'program', 'node', 'identity'] as const).find(
+    (name) => given[name] !== undefined,
+  );
   if (other !== undefined) throw usageError('--base compares only two plan files', `omit --${other}`);
 }
 
-/** Lists the changes from the plan in `file`, which may be a pipe, to DIR's plan. */
-export async function compareWithBase({ dir, terminal }: Context, file: string): Promise<CommandResult> {
-  const path = join(dir, planFile);
+/** Lists the changes from the plan in `file`, which may be a pipe, to the plan in `edited`, by default DIR's. */
+export async function compareWithBase(
+  { dir, terminal }: Context,
+  file: string,
+  edited?: string,
+): Promise<CommandResult> {
+  const path = edited ?? join(dir, planFile);
   const { plan: base } = openPlanText(await readText(file), file);
   const { plan, warnings } = refuseNewMistakes(openPlanText(await readText(path), path), base);
   const changes = listChangesBetween(base, plan);

@@ -11,6 +11,7 @@ import { exitCodes } from '../../../util/errors/errors.ts';
 import { command } from '../../../util/errors/hints.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { pluralize, quoteIfNeeded } from '../../../util/format.ts';
+import { isJob, planEffects } from '../catalogue/apply.ts';
 import type { Options } from '../catalogue/options.ts';
 import { parseReleaseOptions } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
@@ -47,10 +48,16 @@ function showSteps(terminal: Terminal, steps: readonly ApplyStep[]): void {
 export async function planCommand(session: Context, given: Options<'plan'>): Promise<CommandResult> {
   if (given.base !== undefined) {
     requireOnlyBase(given);
-    return compareWithBase(session, given.base);
+    return compareWithBase(session, given.base, given.plan);
   }
   if (given.live === true && given.offline === true)
     throw usageError('--live asks the running cluster', 'omit --offline');
+  if (!isJob(given)) return planInDir(session, given);
+  const { runAsJob } = await import('./job.ts');
+  return runAsJob(session, given, { name: 'plan', ...planEffects }, (inner) => planInDir(inner, given));
+}
+
+async function planInDir(session: Context, given: Options<'plan'>): Promise<CommandResult> {
   const context = await withEditedPlan(session);
   const workspace = await readWorkspace(context, { allWarnings: true });
   return given.offline === true ? compareFiles(context, workspace) : compareCluster(context, workspace, given);

@@ -13,6 +13,7 @@ import {
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
 import { kitFolder } from '../../../../dir/layout.ts';
 import { keepOutOfGit } from '../../../../dir/secret-outputs.ts';
+import type { AgeIdentity } from '../../../../members/packaging/age.ts';
 import { packedKitFolderName } from '../../../../operations/portal/kit-name.ts';
 import { testKitAndSettings } from '../../../../operations/users/application-login.ts';
 import { findKit, installKitKey } from '../../../../operations/users/kit-folder.ts';
@@ -37,6 +38,8 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
     throw usageError(`--out has no effect, because ${terminal.path(givenPath)} is unpacked already`, [
       { text: 'to write a kit into one file', command: ['user', 'export', basename(givenPath), '--out', given.out] },
     ]);
+  if (isUnpacked && given.identity !== undefined)
+    throw usageError(`--identity has no effect, because ${terminal.path(givenPath)} is unpacked already`, 'omit it');
   const found = await findKit(isUnpacked ? givenPath : await unpacked(context, givenPath, given));
   await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder } = found;
@@ -59,9 +62,19 @@ async function kitPathOf({ dir }: Context, named: string): Promise<string> {
     : resolve(named);
 }
 
-async function unpacked({ terminal }: Context, file: string, given: Options<'user kit'>): Promise<string> {
-  const bytes = await readBytes(file, maxArchiveBytes);
-  const passphrase = await readSecret(
+async function readKitIdentity(file: string, given: Options<'user kit'>): Promise<AgeIdentity> {
+  if (given.identity === undefined || (given.passphraseFd ?? given.passphraseEnv) !== undefined)
+    throw usageError(
+      `${basename(file)} is encrypted to an age key, and has no passphrase`,
+      'use --identity FILE, with your key',
+    );
+  return (await import('../../../../members/packaging/age.ts')).readIdentity(resolve(given.identity));
+}
+
+function readKitPassphrase({ terminal }: Context, file: string, given: Options<'user kit'>): Promise<string> {
+  if (given.identity !== undefined)
+    throw usageError(`${basename(file)} is not encrypted to an age key`, 'omit --identity');
+  return readSecret(
     {
       what: 'passphrase of the kit',
       flag: '--passphrase',
@@ -73,8 +86,14 @@ async function unpacked({ terminal }: Context, file: string, given: Options<'use
     },
     terminal,
   );
-  const { unpackKit } = await import('../../../../operations/users/kit-archive.ts');
-  const { name, files } = await unpackKit(bytes, passphrase, file);
+}
+
+async function unpacked(context: Context, file: string, given: Options<'user kit'>): Promise<string> {
+  const { terminal } = context;
+  const bytes = await readBytes(file, maxArchiveBytes);
+  const { needsIdentity, unpackKit } = await import('../../../../operations/users/kit-archive.ts');
+  const secret = await (needsIdentity(bytes) ? readKitIdentity(file, given) : readKitPassphrase(context, file, given));
+  const { name, files } = await unpackKit(bytes, secret, file);
   // Scripts expect ./NAME.
   const isTyped = terminal.isOnScreen && (given.passphraseFd ?? given.passphraseEnv) === undefined;
   const folder = resolve(given.out ?? (isTyped ? packedKitFolderName(name, files[`${name}.env`] ?? '') : name));
