@@ -9,7 +9,7 @@ import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import '../support/restore-environment.ts';
 import { sized } from '../support/size.ts';
 import { interruptingSsh, type KillPoint } from './killed-job.ts';
-import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
+import { createAgeKey, createRepository, planJob, revokeAndCommit, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { clientOf } from './site.ts';
@@ -49,7 +49,7 @@ ${users.map((name) => `    - { name: ${name}, roles: [writer] }\n`).join('')}`,
   for (const key of [kim.key, jobKey]) await key.trust(fingerprint);
   await kim.shell('git add .; git commit -m Install; git push -u origin main');
   const root = await clientOf(t, network, kim, 'root');
-  const pull = () => kim.shell('quorate pull --identity "$AGE_KEY_FILE"; git restore quorate/quorate.yaml');
+  const pull = () => kim.shell('quorate pull --identity "$AGE_KEY"');
   return { t, network, versions, repository, kim, jobKey, members, root, pull };
 }
 
@@ -153,7 +153,7 @@ async function tryPoint(site: Site, row: Row, point: KillPoint, round: number): 
   await kim.shell(revokeAndCommit.replace('revoke ann', `revoke ann${round}`));
   t.is(await ann('put', '/app/a', '1'), 'refused');
 
-  const next = await repository.apply(jobKey.file, 'quorate plan');
+  const next = await repository.apply(jobKey.file, planJob);
   t.is(next.code, 0, next.output);
   await verify();
   t.is(await ann('put', '/app/a', '1'), 'refused');

@@ -3,8 +3,9 @@
 import { writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
+import { temporaryFolder } from '../support/folders.ts';
 import '../support/restore-environment.ts';
-import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
+import { createAgeKey, createRepository, planJob, revokeAndCommit, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { clientOf, stateOf } from './site.ts';
@@ -30,7 +31,7 @@ cluster:
   engine: etcd
   etcdVersion: ${older}
   run: systemd
-  ssh: { config: ${network.sshConfig} }
+  ssh: { config: ../ssh.conf }
 members:
   - { name: m1, host: ${h1.address} }
 admins: [${kim.key.entry}, ${lee.key.entry}, ${jobKey.entry}]
@@ -40,35 +41,39 @@ access:
     - { name: app, roles: [writer] }
 `,
   );
+  // The job has to find a file beside the plan, although its DIR is elsewhere.
+  await kim.shell(`cp ${network.sshConfig} ssh.conf`);
   await kim.runOk('apply', '--live', '--yes');
   const { fingerprint } = JSON.parse((await kim.quorate('status', '--json')).stdout);
   for (const key of [kim.key, lee.key, jobKey]) await key.trust(fingerprint);
   await kim.shell('git add .; git commit -m Install; git push -u origin main');
 
   type Clone = typeof kim;
-  const update = (admin: Clone) => admin.shell('git pull; quorate pull --identity "$AGE_KEY_FILE"');
+  const update = (admin: Clone) => admin.shell('git pull; quorate pull --identity "$AGE_KEY"');
   const readHosts = () =>
     Promise.all(
       servers.map(async (host) => [await stateOf(host), await host.run('cat /var/backups/*/dir.copy | cksum')]),
     );
-  const runJob = async (more?: string): Promise<void> => {
-    const { code, output } = await repository.apply(jobKey.file, more);
-    t.is(code, 0, output);
+  const runJob = async (more?: string) => {
+    const job = await repository.apply(jobKey.file, more);
+    t.is(job.code, 0, job.output);
+    t.false(job.output.includes(job.scratch), job.output);
+    return job;
   };
   const root = await clientOf(t, network, kim, 'root');
   const expectNothingToDo = async (): Promise<void> => {
     const before = await readHosts();
-    await runJob('quorate plan\ncmp quorate/quorate.yaml "$QUORATE_DIR/quorate.yaml"');
+    await runJob(planJob);
     t.deepEqual(await readHosts(), before);
   };
   /** Sends the administrator's edit through a merge request, and both jobs. */
-  const merge = async (admin: Clone, listed: RegExp, commit = 'git commit -am Edit'): Promise<void> => {
+  const merge = async (admin: Clone, listed: RegExp, commit = 'git commit -am Edit') => {
     await admin.shell(`${commit}; git push --force origin HEAD:request`);
     const review = await repository.review('request');
     t.is(review.code, 0, review.output);
     t.regex(review.output, listed);
     await admin.shell('git push');
-    await runJob();
+    return runJob();
   };
 
   // One user is added by a command, and one in git.
@@ -76,9 +81,12 @@ access:
   await lee.runOk('user', 'add', 'ann', '--role', 'writer');
   await lee.shell('git commit -am "Add ann"; git push');
   await kim.shell('git pull');
-  await kim.edit(/^ +- \{ name: app,.*\n/m, '$&    - { name: bob, roles: [writer] }\n');
-  await merge(kim, /user bob/);
+  const bobKey = await createAgeKey(t, 'bob');
+  await kim.edit(/^ +- \{ name: app,.*\n/m, `$&    - { name: bob, roles: [writer], recipient: ${bobKey.recipient} }\n`);
+  const { kits } = await merge(kim, /user bob.*kit of bob/s);
+  await kim.shell(`quorate user kit ${kits}/bob.kit --identity ${bobKey.file} --out ${temporaryFolder(t)}/bob`);
   await update(lee);
+  t.regex(await lee.shell('quorate access history bob'), /merger \(commit [0-9a-f]{7}\)/);
   const [app, ann, bob] = [
     await clientOf(t, network, lee, 'app'),
     await clientOf(t, network, lee, 'ann'),
@@ -86,6 +94,26 @@ access:
   ];
   const writers = () => Promise.all([app, ann, bob].map((client) => client('put', '/app/a', 'kept')));
   t.deepEqual(await writers(), ['OK', 'OK', 'OK']);
+
+  // A key that is not in admins changes nothing.
+  const untouched = await readHosts();
+  await bobKey.trust(fingerprint);
+  t.regex((await repository.apply(bobKey.file)).output, /was not encrypted for the key/);
+  t.deepEqual(await readHosts(), untouched);
+
+  // A retried job gives no role back, unlike a revert. That one is applied by the job of 0.10.0's manual.
+  await kim.edit('bob, roles: [writer]', 'bob, roles: []');
+  await merge(kim, /loses role writer/);
+  t.regex((await repository.retry(jobKey.file, 'main~')).output, /the plan is outdated.*access\.users\[bob\]/s);
+  t.deepEqual(await writers(), ['OK', 'OK', 'refused']);
+  await kim.shell('git revert --no-edit HEAD; git push');
+  const released = await repository.applyAsReleased(jobKey.file);
+  t.is(released.code, 0, released.output);
+  t.deepEqual(await writers(), ['OK', 'OK', 'OK']);
+
+  // The job waits for a colleague's lease.
+  await h1.run('echo "other $(($(date +%s) + 15)) lee" >/run/quorate-admin.lease');
+  t.regex((await runJob()).output, /waiting: lee is changing the cluster/);
 
   // The job for a merged setting runs between a colleague's revocation and its commit.
   await kim.edit('  run: systemd\n', '$&  settings: { max-request-bytes: 20000, snapshot-count: 5000 }\n');
@@ -129,8 +157,10 @@ access:
 
   await kim.shell('git pull');
   await kim.edit(older, newer);
-  await merge(kim, /etcdVersion|etcd/);
+  const upgrade = await merge(kim, /etcdVersion|etcd/);
   await expectMembers(newer);
+  const [, snapshot] = /saved a snapshot to (\S+) on the hosts of m1, m2, m3/.exec(upgrade.output) ?? [];
+  t.regex(await h3.run(`stat -c '%a %s' ${snapshot}`), /^600 \d{5,}/);
   await lee.shell('git pull');
   await merge(lee, /etcdVersion|etcd/, 'git revert --no-edit HEAD');
   await expectNothingToDo();

@@ -15,13 +15,24 @@ import { type AdminMachine, adminAt } from './quorate.ts';
 import type { Servers } from './servers.ts';
 import { serveOnNetwork } from './workstation.ts';
 
-const [reviewJob = '', applyJob = '', besideJob = ''] = commandsUnder(
-  readFileSync('docs/how-to/automation.md', 'utf8'),
-  'In CI',
-);
+const page = readFileSync('docs/how-to/automation.md', 'utf8');
+const [, reviewJob = ''] = /run: (git show .*)/.exec(page) ?? [];
+const [, applyJob = ''] = /^ +- (quorate apply .*)/m.exec(page) ?? [];
+
+/** The job of 0.10.0's manual. */
+const releasedJob = `set -eu
+export QUORATE_DIR="$(mktemp -d)"
+trap 'rm -rf "$QUORATE_DIR"' EXIT
+cp -R quorate/. "$QUORATE_DIR"
+quorate pull --identity "$AGE_KEY"
+cp quorate/quorate.yaml "$QUORATE_DIR"
+quorate apply --yes --allow-downgrade`;
+
+/** Fails unless the cluster matches the job's plan. */
+export const planJob = 'quorate plan --plan quorate/quorate.yaml --identity "$AGE_KEY"';
 
 /** The manual's commands for a change beside the job. They revoke the role writer from ann. */
-export const revokeAndCommit = besideJob;
+export const revokeAndCommit = (commandsUnder(page, 'In CI')[0] ?? '').replace('key.txt', '"$AGE_KEY"');
 
 export interface Result {
   readonly code: number;
@@ -32,9 +43,11 @@ export interface Result {
 export async function createAgeKey(t: ExecutionContext, name: string) {
   const [identity, file] = [await generateX25519Identity(), join(temporaryFolder(t), 'key.txt')];
   await writeFile(file, `${identity}\n`, { mode: 0o600 });
+  const recipient = await identityToRecipient(identity);
   return {
     file,
-    entry: `{ name: ${name}, key: ${await identityToRecipient(identity)} }`,
+    recipient,
+    entry: `{ name: ${name}, key: ${recipient} }`,
     trust: (fingerprint: string) => appendFile(file, `# ${fingerprint}\n`),
   };
 }
@@ -65,22 +78,28 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
     return output;
   }
 
-  /** Runs a job in a fresh checkout, which it has to leave as it is. */
-  async function runJob(script: string, branch: string, variables: NodeJS.ProcessEnv = {}): Promise<Result> {
+  /** Runs a job in a fresh checkout, to which it may add only kits. It has to leave no key behind, unless it is killed. */
+  async function runJob(script: string, revision: string, variables: NodeJS.ProcessEnv = {}) {
     const [checkout, scratch] = [temporaryFolder(t), temporaryFolder(t)];
-    await runOk(checkout, `git clone --quiet --branch ${branch} '${origin}' .`);
+    await runOk(checkout, `git clone --quiet '${origin}' .; git checkout --quiet ${revision}`);
     const result = await run(checkout, script, { ...variables, TMPDIR: scratch, XDG_CACHE_HOME: temporaryFolder(t) });
-    t.is(await runOk(checkout, `git status --porcelain --ignored; find '${scratch}' -name '*.key'`), '', result.output);
-    return result;
+    t.is(await runOk(checkout, "git status --porcelain --ignored -- ':!kits'"), '', result.output);
+    if (result.code !== 137) t.is(await runOk(checkout, `find '${scratch}' -name '*.key'`), '', result.output);
+    return { ...result, scratch, kits: join(checkout, 'kits') };
   }
+
+  const asJob = (keyFile: string) => ({ AGE_KEY: keyFile, GITLAB_USER_LOGIN: 'merger' });
 
   return {
     review: (branch: string) => runJob(reviewJob, branch),
-    /** @param more - Commands that run after the job's own, with its DIR. */
-    apply: (keyFile: string, more = '') => runJob(applyJob + more, 'main', { AGE_KEY_FILE: keyFile }),
-    /** Runs the same job with the programs in `folder` first in its PATH. */
+    /** @param more - Commands that run after the job's own. */
+    apply: (keyFile: string, more = '') => runJob(`set -e\n${applyJob}\n${more}`, 'main', asJob(keyFile)),
+    /** Runs the job of an earlier commit again. */
+    retry: (keyFile: string, commit: string) => runJob(applyJob, commit, asJob(keyFile)),
+    applyAsReleased: (keyFile: string) => runJob(releasedJob, 'main', asJob(keyFile)),
+    /** Runs the job with the programs in `folder` first in its PATH. */
     applyWith: (keyFile: string, folder: string) =>
-      runJob(`PATH='${folder}':$PATH\n${applyJob}`, 'main', { AGE_KEY_FILE: keyFile }),
+      runJob(`PATH='${folder}':$PATH\n${applyJob}; exit $?`, 'main', asJob(keyFile)),
     /** An administrator's clone, whose folder `quorate` is their DIR. */
     async clone(name: string) {
       const [folder, key] = [temporaryFolder(t), await createAgeKey(t, name)];
@@ -92,7 +111,7 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
         ...adminAt(t, machine, dir),
         key,
         planFile,
-        shell: (script: string) => runOk(folder, script, { AGE_KEY_FILE: key.file }),
+        shell: (script: string) => runOk(folder, script, { AGE_KEY: key.file }),
         async edit(from: string | RegExp, to: string): Promise<void> {
           const plan = await readFile(planFile, 'utf8');
           t.not(plan.replace(from, to), plan);
