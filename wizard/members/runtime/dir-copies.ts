@@ -25,6 +25,9 @@ type Headers = ReadonlyMap<string, DirCopyHeader | undefined>;
 
 export const copyAuthor = (): string => `${currentUsername()}@${hostname()}`;
 
+/** What other administrators see while they wait for a command's lease. */
+export const leaseHolder = (commandName: string): string => `${copyAuthor()} (quorate ${commandName})`;
+
 export const digestOfDir = async (dir: string): Promise<string> => digestOf(await sharedEntries(dir));
 
 /** The headers of the hosts' copies, by member. Copies not signed with DIR's key count as missing. */

@@ -10,7 +10,7 @@ import { findFileOrigin } from '../../../dir/plan-commit.ts';
 import { readAppliedPlan } from '../../../dir/plan-store.ts';
 import { silentReporter } from '../../../dir/session.ts';
 import { type AgeIdentity, readIdentity } from '../../../members/packaging/age.ts';
-import { copyAuthor } from '../../../members/runtime/dir-copies.ts';
+import { leaseHolder } from '../../../members/runtime/dir-copies.ts';
 import { runtimeFor } from '../../../members/runtime/runtimes.ts';
 import { fixModesAndKitPaths, installDirCopy } from '../../../operations/sharing/install.ts';
 import { linkNamedFiles, withJobDir } from '../../../operations/sharing/job-dir.ts';
@@ -98,7 +98,7 @@ async function withHostsLease(context: Context, plan: Plan, work: () => Promise<
   // A job's log shows no progress lines, and has to say why nothing happens.
   const report = { ...silentReporter, progress: (text: string) => context.report.sayOnce(text) };
   const hosts = await driver.openSharedHosts({ ...context, report });
-  return hosts.withLease(`${copyAuthor()} (quorate apply)`, work, leaseWaitMs);
+  return hosts.withLease(leaseHolder('apply'), work, leaseWaitMs);
 }
 
 /** The DIR that suggested commands name: the folder of the plan, which is DIR in an administrator's checkout. */
