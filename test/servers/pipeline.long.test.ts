@@ -31,7 +31,7 @@ cluster:
   engine: etcd
   etcdVersion: ${older}
   run: systemd
-  ssh: { config: ../ssh.conf }
+  ssh: { config: ssh.conf }
 members:
   - { name: m1, host: ${h1.address} }
 admins: [${kim.key.entry}, ${lee.key.entry}, ${jobKey.entry}]
@@ -42,7 +42,7 @@ access:
 `,
   );
   // The job has to find a file beside the plan, although its DIR is elsewhere.
-  await kim.shell(`cp ${network.sshConfig} ssh.conf`);
+  await kim.shell(`cp ${network.sshConfig} quorate/ssh.conf`);
   await kim.runOk('apply', '--live', '--yes');
   const { fingerprint } = JSON.parse((await kim.quorate('status', '--json')).stdout);
   for (const key of [kim.key, lee.key, jobKey]) await key.trust(fingerprint);
@@ -86,7 +86,7 @@ access:
   const { kits } = await merge(kim, /user bob.*kit of bob/s);
   await kim.shell(`quorate user kit ${kits}/bob.kit --identity ${bobKey.file} --out ${temporaryFolder(t)}/bob`);
   await update(lee);
-  t.regex(await lee.shell('quorate access history bob'), /merger \(commit [0-9a-f]{7}\)/);
+  t.regex(await lee.shell('quorate access history --user bob --events'), /merger \(commit [0-9a-f]{7}\)/);
   const [app, ann, bob] = [
     await clientOf(t, network, lee, 'app'),
     await clientOf(t, network, lee, 'ann'),
@@ -112,7 +112,7 @@ access:
   t.deepEqual(await writers(), ['OK', 'OK', 'OK']);
 
   // The job waits for a colleague's lease.
-  await h1.run('echo "other $(($(date +%s) + 15)) lee" >/run/quorate-admin.lease');
+  await h1.run('echo "other $(($(date +%s) + 30)) lee" >/run/quorate-admin.lease');
   t.regex((await runJob()).output, /waiting: lee is changing the cluster/);
 
   // The job for a merged setting runs between a colleague's revocation and its commit.
