@@ -1,5 +1,6 @@
 // Runs a probe at each member, on a connection to that member alone.
 
+import pLimit from 'p-limit';
 import { type CallOptions, type ClientTls, ClusterError, type ClusterErrorCode, type EtcdClient } from '#cluster';
 import { type ClientFiles, PkiError } from '#pki';
 import { connectToMembers, type LoadedKit, loadKit, readAdminTls } from '../../members/client/client.ts';
@@ -22,6 +23,8 @@ export interface ProbedMember {
 
 export interface Probe {
   readonly statement: Statement;
+  /** Set if it uses only root's connection, so that it does not count towards `maxProbes`. */
+  readonly usesRootOnly?: true;
   /** A `ClusterError` that it does not handle leaves the claim unverified. It may return a more precise claim. */
   run(at: ProbedMember): Promise<Outcome & Partial<Pick<Statement, 'claim'>>>;
 }
@@ -30,6 +33,9 @@ export const probeTimeoutMs = 5_000;
 
 /** Each probe costs a TLS handshake at every member. */
 export const maxProbes = 20;
+
+/** On a slow machine, more handshakes at once would use up each other's time limit. */
+const maxConnectingProbes = 4;
 
 /** Errors that are a member's decision about a request, so the member has accepted the connection. */
 const denials: readonly ClusterErrorCode[] = ['permission-denied', 'user-empty', 'user-not-found', 'auth-failed'];
@@ -94,7 +100,9 @@ async function probeMember(
     await tryRead(root, call);
     const at = { member, root, tls, call };
     const run = (probe: Probe): Promise<Outcome> => probe.run(at).catch((error) => asUnverified(error, signal));
-    return await Promise.all(probes.map(async (probe) => resultOf(probe, await run(probe))));
+    const limit = pLimit(maxConnectingProbes);
+    const start = (probe: Probe): Promise<Outcome> => (probe.usesRootOnly ? run(probe) : limit(run, probe));
+    return await Promise.all(probes.map(async (probe) => resultOf(probe, await start(probe))));
   } catch (error) {
     const outcome = asUnverified(error, signal);
     return probes.map((probe) => resultOf(probe, outcome));
@@ -139,7 +147,8 @@ export async function probeMembers(
   const { dirState, signal } = workspace;
   if (probes.length === 0 || only.length === 0) return [];
   const kit = loadKit(rootUserAndRole, dirState);
-  const tried = probes.slice(0, maxProbes);
+  const beyondLimit = probes.filter(({ usesRootOnly }) => !usesRootOnly).slice(maxProbes);
+  const tried = probes.filter((probe) => !beyondLimit.includes(probe));
   const clusterWide = tried.filter(({ statement }) => clusterWideClaims.includes(statement.claim));
   const [ofPlanned, ofUnplanned] = await Promise.all([
     Promise.all(only.map((member) => probeMember(member, kit, tried, signal))),
@@ -148,7 +157,7 @@ export async function probeMembers(
   const results = ofPlanned.flat();
   const hasResponse = results.some(({ outcome }) => outcome !== 'unverified');
   const withoutList = hasResponse ? untried(clusterWide, 'the cluster did not list its members') : [];
-  const skipped = untried(probes.slice(maxProbes), `only ${maxProbes} are tried at once`);
+  const skipped = untried(beyondLimit, `only ${maxProbes} are tried at once`);
   return [...results, ...(ofUnplanned ?? withoutList), ...skipped];
 }
 

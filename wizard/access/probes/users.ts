@@ -122,6 +122,7 @@ export const rolePermissionsProbe = (role: string, kind: RoleChangeKind, wanted:
 /** @param hasUnknownCertificates - whether the user may have certificates that were not revoked */
 export const userRemovedProbe = (name: string, hasUnknownCertificates: boolean): Probe => ({
   statement: { claim: 'user-removed', subject: name },
+  usesRootOnly: true,
   async run(at) {
     if ((await readRolesAt(at, name)) !== undefined) return refuted(`${name} is still a user`, doctor);
     if (!hasUnknownCertificates || (await at.root.auth.status(at.call)).enabled) return confirmed;
