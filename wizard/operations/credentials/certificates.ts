@@ -10,12 +10,12 @@ import {
 } from '#pki';
 import { isAdopted } from '../../dir/adoption.ts';
 import { withDirLedger, withDirLedgers } from '../../dir/authority.ts';
-import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles, pkiFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateOwner, gatewayQuery } from '../../plan/gateway-certificate.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { findProfile } from '../../plan/profiles.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
 import { command } from '../../util/errors/hints.ts';
 import { findMemberCertificates, type MemberCertificate, withoutMemberCertificates } from '../adopt/presented.ts';
 
@@ -61,12 +61,21 @@ export async function revokedCertificatesOf(
   });
 }
 
-/** Whether the user's client kit in DIR has a revoked certificate. `apply` does not replace such a certificate. */
-export async function hasRevokedKit(dir: string, name: string): Promise<boolean> {
-  const [certificate] = await readCertificates(join(dir, kitFiles(name).certificate)).catch(() => []);
-  if (certificate === undefined) return false;
-  return withDirLedger({ dir }, (ledger) => ledger.revocationOf(certificate.serial) !== undefined);
+/** Selects the users whose client kit in DIR has a revoked certificate. `apply` does not replace such a certificate. */
+export async function findRevokedKits(dir: string, names: readonly string[]): Promise<readonly string[]> {
+  const read = await mapConcurrent(names, async (name) => {
+    const [certificate] = await readCertificates(join(dir, kitFiles(name).certificate)).catch(() => []);
+    return certificate === undefined ? [] : { name, serial: certificate.serial };
+  });
+  const kits = read.flat();
+  if (kits.length === 0) return [];
+  return withDirLedger({ dir }, (ledger) =>
+    kits.flatMap(({ name, serial }) => (ledger.revocationOf(serial) === undefined ? [] : name)),
+  );
 }
+
+export const hasRevokedKit = async (dir: string, name: string): Promise<boolean> =>
+  (await findRevokedKits(dir, [name])).length > 0;
 
 /** The valid certificates with this user's name that members of an adopted cluster present. */
 export async function certificatesSharedWithMembers(
@@ -81,21 +90,23 @@ export async function certificatesSharedWithMembers(
   return findMemberCertificates(workspace, valid);
 }
 
-/** Valid certificates of the user that are neither in the client kit nor presented by a member. */
-export async function certificatesOutsideKit(
-  user: UserInPlan,
-  dirState: DirState,
-  now: Date,
-  signal: AbortSignal = new AbortController().signal,
-): Promise<readonly LedgerEntry[]> {
-  const { dir } = dirState;
-  const [own] = await readCertificates(join(dir, kitFiles(user.name).certificate));
-  const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, user, now));
-  const others = valid.filter(({ serial, subject }) => subject === user.name && serial !== own.serial);
-  return withoutMemberCertificates(
-    others,
-    await findMemberCertificates({ plan: user.plan, dir, dirState, signal }, others),
+/** By user, the valid certificates that are neither in the client kit nor presented by a member. */
+export async function certificatesOutsideKits(
+  workspace: Workspace,
+  names: readonly string[],
+): Promise<ReadonlyMap<string, readonly LedgerEntry[]>> {
+  const { plan, dir, now } = workspace;
+  if (names.length === 0) return new Map();
+  const valid = await withDirLedger({ dir }, (ledger) =>
+    names.map((name) => ({ name, entries: validUserCertificates(ledger, { name, plan }, now()) })),
   );
+  const outside = await mapConcurrent(valid, async ({ name, entries }) => {
+    const [own] = await readCertificates(join(dir, kitFiles(name).certificate));
+    return entries.filter(({ serial, subject }) => subject === name && serial !== own.serial);
+  });
+  const others = outside.flat();
+  const unshared = withoutMemberCertificates(others, await findMemberCertificates(workspace, others));
+  return Map.groupBy(unshared, ({ subject }) => subject);
 }
 
 const maxShown = 10;

@@ -66,6 +66,12 @@ async function describeKit({ terminal, dir }: Context, { name, password }: User)
   ].join(', ');
 }
 
+/** The maximum number of kits printed, and of roles that only some of the users have. */
+const maxShown = 10;
+
+const restOf = (count: number): readonly string[] =>
+  count > maxShown ? [`and ${count - maxShown} more: --json shows all`] : [];
+
 /** Lists the roles of the added users. If these differ, each line begins with the users who have its role. */
 function accessOfAdded(result: AddedUsers): Fact {
   const held = result.added.flatMap(({ user: { name } }) =>
@@ -74,7 +80,8 @@ function accessOfAdded(result: AddedUsers): Fact {
   const holders = [...Map.groupBy(held, ({ role }) => describeRole(role))];
   if (holders.every(([, users]) => users.length === result.added.length))
     return accessFact(held.map(({ role }) => role));
-  return ['Access', ...holders.map(([role, users]) => `for ${formatNames(users.map(({ name }) => name))}, ${role}`)];
+  const lines = holders.map(([role, users]) => `for ${formatNames(users.map(({ name }) => name))}, ${role}`);
+  return ['Access', ...lines.slice(0, maxShown), ...restOf(lines.length)];
 }
 
 async function factsOf(context: Context, result: AddedUsers): Promise<readonly Fact[]> {
@@ -83,7 +90,8 @@ async function factsOf(context: Context, result: AddedUsers): Promise<readonly F
   const settings = withKits
     .filter(hasApplication)
     .map((user) => `${basename(applicationFiles(user).settings)}, for ${programName(user.application)}`);
-  const kits = await Promise.all(withKits.map((user) => describeKit(context, user)));
+  const kits = await Promise.all(withKits.slice(0, maxShown).map((user) => describeKit(context, user)));
+  kits.push(...restOf(withKits.length));
   if (withKits.length < users.length) kits.push('none until auth is enabled, because it would have all permissions');
   const facts: Fact[] = [['Kit', ...kits]];
   if (result.after.unreachable === undefined) facts.unshift(accessOfAdded(result));

@@ -1,6 +1,6 @@
 import { pathExists } from '#pki';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
-import { hasRevokedKit } from '../../../../operations/credentials/certificates.ts';
+import { findRevokedKits } from '../../../../operations/credentials/certificates.ts';
 import { chooseRows, grantsLike, type RowChoice } from '../../../../operations/users/copied-access.ts';
 import {
   monitoringSteps,
@@ -12,7 +12,6 @@ import {
 import { readStateOfUsers } from '../../../../operations/users/state.ts';
 import { rootUserAndRole } from '../../../../plan/plan.ts';
 import { endsBefore, grantExpiry } from '../../../../plan/until.ts';
-import { mapConcurrent } from '../../../../util/concurrent.ts';
 import { checkEach } from '../../../../util/errors/check-each.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
@@ -96,8 +95,7 @@ async function readRows(context: Context, given: Given, file: string): Promise<R
   const names = rows.map(({ name }) => name);
   const state = await readStateOfUsers(await reopenWorkspace(context), names);
   const planned = names.filter((name) => state.facts.plan?.users.has(name));
-  const revoked = await mapConcurrent(planned, async (name) => ((await hasRevokedKit(context.dir, name)) ? name : []));
-  return chooseRows(state, rows, revoked.flat());
+  return chooseRows(state, rows, await findRevokedKits(context.dir, planned));
 }
 
 export interface RequestedUsers {
