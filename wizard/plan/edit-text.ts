@@ -27,11 +27,13 @@ function entriesAt(text: string, list: Path): readonly unknown[] {
 const withEntries = (text: string, list: Path, added: readonly unknown[]): string =>
   added.length === 0 ? text : withField(text, list, [...entriesAt(text, list), ...added]);
 
-/** Returns the text unchanged if there is no such entry. */
-function withoutEntry(text: string, list: Path, name: string): string {
+/** Removes the first entry with each name. Names without an entry are ignored. */
+function withoutEntries(text: string, list: Path, names: readonly string[]): string {
+  if (names.length === 0) return text;
   const entries = entriesAt(text, list);
-  const at = entries.findIndex((entry) => valueAt(entry, 'name') === name);
-  return at < 0 ? text : withField(text, list, entries.toSpliced(at, 1));
+  const left = new Set<unknown>(names);
+  const kept = entries.filter((entry) => !left.delete(valueAt(entry, 'name')));
+  return kept.length === entries.length ? text : withField(text, list, kept);
 }
 
 /** Sets fields of an entry. Undefined deletes one. */
@@ -57,10 +59,12 @@ export const withUsers = (text: string, added: readonly NewUser[]): string =>
 
 export const withUser = (text: string, user: NewUser): string => withUsers(text, [user]);
 
-export const withoutUser = (text: string, name: string): string => withoutEntry(text, users, name);
+export const withoutUsers = (text: string, names: readonly string[]): string => withoutEntries(text, users, names);
+
+export const withoutUser = (text: string, name: string): string => withoutUsers(text, [name]);
 
 export const withUserFields = (text: string, name: string, fields: Fields): string =>
-  withEntryFields(text, users, name, fields);
+  Object.keys(fields).length === 0 ? text : withEntryFields(text, users, name, fields);
 
 /** Sets the roles of a user, and their end dates. */
 export const withGrants = (text: string, user: Pick<User, 'name' | 'roles' | 'until'>): string =>
@@ -71,7 +75,9 @@ export const withGrants = (text: string, user: Pick<User, 'name' | 'roles' | 'un
 
 export const withRole = (text: string, role: Role): string => withEntries(text, roles, [role]);
 
-export const withoutRole = (text: string, name: string): string => withoutEntry(text, roles, name);
+export const withoutRoles = (text: string, names: readonly string[]): string => withoutEntries(text, roles, names);
+
+export const withoutRole = (text: string, name: string): string => withoutRoles(text, [name]);
 
 export const withPermissions = (text: string, { name, permissions }: Role): string =>
   withEntryFields(text, roles, name, { permissions });
@@ -84,7 +90,7 @@ export function withMember(text: string, member: NewMember): string {
   return withEntries(valueAt(old, 'removed') === true ? withoutMember(text, name) : text, members, [entry]);
 }
 
-export const withoutMember = (text: string, name: string): string => withoutEntry(text, members, name);
+export const withoutMember = (text: string, name: string): string => withoutEntries(text, members, [name]);
 
 /** Replaces a member's entry in place. Fields that describe the old host are dropped. */
 export function withReplacedMember(text: string, { name, addresses = [], ...fields }: NewMember): string {
@@ -130,5 +136,8 @@ export const withPeerDomain = (text: string, domain: string): string => withFiel
 
 const blocked = ['portal', 'signIn', 'blocked'];
 
-export const withBlockedUser = (text: string, name: string): string =>
-  entriesAt(text, blocked).includes(name) ? text : withEntries(text, blocked, [name]);
+export function withBlockedUsers(text: string, names: readonly string[]): string {
+  const present = entriesAt(text, blocked);
+  const added = names.filter((name) => !present.includes(name));
+  return withEntries(text, blocked, added);
+}

@@ -173,9 +173,36 @@ function writeStep(text: string, step: Step): string {
   throw new WizardError('answer-refused', `can't change ${step.path.join('.') || 'the text'} in the plan`, { hint });
 }
 
+/** Fewer removals from a small text are made one by one, which follows more forms of a list. */
+const manyRemovals = 10;
+
+/**
+ * Removes many entries of a block list with one parse of the text, where `writeStep` needs one for each.
+ * @returns undefined if the steps do anything else, or the result is not the expected one
+ */
+function removeAtOnce(text: string, steps: readonly Step[]): string | undefined {
+  const path = steps[0]?.path ?? [];
+  const field = path.at(-1);
+  if (typeof field !== 'string' || steps.length < (text.length > largeYamlLength ? 2 : manyRemovals)) return undefined;
+  const { items = [] } = findBlockList(text, field) ?? {};
+  // Each position counts without the entries that the earlier steps have removed.
+  const cuts = steps.flatMap((step, earlier) => {
+    const item = step.kind === 'remove' && isDeepStrictEqual(step.path, path) ? items[step.at + earlier] : undefined;
+    return item === undefined ? [] : { ...item, text: '' };
+  });
+  if (cuts.length < steps.length) return undefined;
+  const expected = steps.reduce(applyStep, readYamlValue(text));
+  const edited = applyCuts(text, cuts);
+  return isDeepStrictEqual(readYamlValue(edited), expected) ? edited : undefined;
+}
+
 /**
  * Edits a YAML text so that it parses to `wanted`. Values that share an anchor with an edited one stay as they are.
  * @throws {@link WizardError} `answer-refused` if the text is not valid YAML.
  */
-export const withValue = (text: string, wanted: unknown): string =>
-  findSteps(readYamlValue(text), wanted).reduce(writeStep, text);
+export function withValue(text: string, wanted: unknown): string {
+  const steps = findSteps(readYamlValue(text), wanted);
+  // The last step may empty the list, which then needs another form.
+  const shortened = removeAtOnce(text, steps.slice(0, -1));
+  return shortened === undefined ? steps.reduce(writeStep, text) : steps.slice(-1).reduce(writeStep, shortened);
+}

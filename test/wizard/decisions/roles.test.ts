@@ -1,7 +1,7 @@
 import test from 'ava';
 import { fromPlanPermission } from '../../../wizard/members/client/permissions.ts';
 import type { AccessDecision } from '../../../wizard/operations/users/decision.ts';
-import { decideUserRemoval } from '../../../wizard/operations/users/remove.ts';
+import { decideRemovals } from '../../../wizard/operations/users/remove.ts';
 import {
   decideRoleAddition,
   decideRoleNarrowing,
@@ -138,7 +138,7 @@ const withOwnRole = {
 };
 const alone = { plan: 'bob: deleted' };
 
-testDecisions('user remove', (state) => decideUserRemoval(state, 'bob'), [
+testDecisions('user remove', (state) => decideRemovals(state, ['bob']).decision, [
   ['a role without an owner stays', { users: { bob: 'ops' } }, {}, alone],
   ['their own role is removed', owner, {}, withOwnRole],
   ['also with a portal', { ...owner, portal: {} }, {}, withOwnRole],

@@ -1,5 +1,12 @@
 import test from 'ava';
-import { withGrants, withoutRole, withoutUser, withPermissions, withUser } from '../../../wizard/plan/edit-text.ts';
+import {
+  withGrants,
+  withoutRole,
+  withoutUser,
+  withoutUsers,
+  withPermissions,
+  withUser,
+} from '../../../wizard/plan/edit-text.ts';
 import { largeYamlLength } from '../../../wizard/plan/yaml-text.ts';
 
 const plans = {
@@ -66,4 +73,19 @@ for (const [form, plan] of Object.entries(plans))
       for (const [title, edit] of Object.entries(edits))
         t.is(edit(padding + small).slice(padding.length), edit(small), title);
     }
+  });
+
+const listed = Array.from({ length: 30 }, (_, n) => `u${n}`);
+const longLists: Readonly<Record<string, string>> = {
+  'one line each': listed.map((name) => `\n    - { name: ${name}, roles: [a] } # ${name}`).join(''),
+  blocks: listed.map((name) => `\n    # ${name}\n    - name: ${name}\n      roles:\n        - a\n`).join(''),
+  'an anchor': listed.map((name, n) => `\n    - { name: ${name}, roles: ${n === 0 ? '&held [a]' : '*held'} }`).join(''),
+  brackets: ` [${listed.map((name) => `{ name: ${name} }`).join(', ')}]`,
+};
+
+for (const [form, list] of Object.entries(longLists))
+  test(`removing many users at once gives the same text as one by one: ${form}`, (t) => {
+    const text = `access:\n  users:${list}\nversion: 1\n`;
+    for (const names of [listed.filter((_, n) => n % 2 === 0), listed.slice(9), listed])
+      t.is(withoutUsers(text, [...names, 'unknown']), names.reduce(withoutUser, text));
   });

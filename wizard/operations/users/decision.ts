@@ -18,8 +18,8 @@ import {
   toEffectivePermissions,
 } from '../../members/client/permissions.ts';
 import {
-  withoutRole,
-  withoutUser,
+  withoutRoles,
+  withoutUsers,
   withPermissions,
   withRole,
   withUserFields,
@@ -248,22 +248,24 @@ function changedFields(before: User, after: User): Record<string, unknown> {
   return Object.fromEntries(names.map((name) => [name, wanted[name]]));
 }
 
-function editRole(text: string, name: string, before: Role | undefined, after: Role | undefined): string {
-  if (after === undefined) return withoutRole(text, name);
+function editRole(text: string, before: Role | undefined, after: Role): string {
   if (before === undefined) return withRole(text, after);
   return isDeepStrictEqual(before.permissions, after.permissions) ? text : withPermissions(text, after);
 }
 
+const deletedNames = (entries: ReadonlyMap<string, unknown>): readonly string[] =>
+  [...entries].flatMap(([name, entry]) => (entry === undefined ? name : []));
+
 export function planEditOf({ state, users, roles }: AccessDecision): PlanEdit {
   const [knownUsers, knownRoles] = [byName(state.plan.access.users), byName(state.plan.access.roles)];
   return (original) => {
-    let text = original;
-    for (const [name, role] of roles) text = editRole(text, name, knownRoles.get(name), role);
+    let text = withoutUsers(withoutRoles(original, deletedNames(roles)), deletedNames(users));
+    for (const [name, role] of roles) if (role !== undefined) text = editRole(text, knownRoles.get(name), role);
     const added: User[] = [];
     for (const [name, user] of users) {
+      if (user === undefined) continue;
       const known = knownUsers.get(name);
-      if (user === undefined) text = withoutUser(text, name);
-      else if (known === undefined) added.push(user);
+      if (known === undefined) added.push(user);
       else text = withUserFields(text, name, changedFields(known, user));
     }
     return withUsers(text, added);

@@ -12,21 +12,21 @@ export interface LeaseSearchResult {
   readonly unseen: number;
 }
 
-/**
- * Finds leases with keys that a user with these permissions can write. The store does not record who created a lease.
- */
-export async function findWritableLeases(
-  client: EtcdClient,
-  { write }: EffectivePermissions,
-  signal: AbortSignal,
-): Promise<LeaseSearchResult> {
+/** Reads the cluster's leases with their keys. */
+export async function readLeases(client: EtcdClient, signal: AbortSignal): Promise<LeaseSearchResult> {
   const ids = await client.leases({ signal });
   const looked = await mapConcurrent(ids.slice(0, maxLeases), (id) => client.lease(id, { signal }));
-  const leases = looked
-    .filter((lease) => lease !== undefined)
-    .filter(({ keys }) => keys.some((key) => isWithin(key, write)));
-  return { leases, unseen: Math.max(0, ids.length - maxLeases) };
+  return { leases: looked.filter((lease) => lease !== undefined), unseen: Math.max(0, ids.length - maxLeases) };
 }
+
+/**
+ * Selects the leases with keys that a user with these permissions can write. The store does not record who created a
+ * lease.
+ */
+export const selectWritableLeases = (
+  leases: readonly LeaseInfo[],
+  { write }: EffectivePermissions,
+): readonly LeaseInfo[] => leases.filter(({ keys }) => keys.some((key) => isWithin(key, write)));
 
 function isWithin(key: Uint8Array, write: EffectivePermissions['write']): boolean {
   const from = keyToLatin1(key);

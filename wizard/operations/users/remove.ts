@@ -5,6 +5,7 @@ import type { AccessDifference } from '../../access/access-difference.ts';
 import { openHistoryFile } from '../../access/history/file.ts';
 import { activeGrants } from '../../access/history/grants.ts';
 import { approvedUsers, summarizeHistory } from '../../access/history/log.ts';
+import type { Probe } from '../../access/probes/members.ts';
 import { userRemovedProbe } from '../../access/probes/users.ts';
 import type { Verification } from '../../access/probes/verification.ts';
 import { syncPortalRecords } from '../../access/records/administration.ts';
@@ -13,7 +14,6 @@ import { synchronizePortal } from '../../access/records/synchronize.ts';
 import { needsCaImport } from '../../artifacts/missing-ca.ts';
 import type { RevocationResult } from '../../certificates/revoking.ts';
 import { withDirLedger } from '../../dir/authority.ts';
-import type { DirState } from '../../dir/dir-state.ts';
 import { kitFolder } from '../../dir/layout.ts';
 import { withLock } from '../../dir/lock.ts';
 import { findNameRisks } from '../../dir/name-risks.ts';
@@ -21,9 +21,11 @@ import { moveToRetired } from '../../dir/set-aside.ts';
 import { isUnavailable, withRootClient } from '../../members/client/client.ts';
 import { readRolePermissions } from '../../members/client/permissions.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import { withBlockedUser } from '../../plan/edit-text.ts';
+import { withBlockedUsers } from '../../plan/edit-text.ts';
 import { type Plan, rootUserAndRole, usersOf } from '../../plan/plan.ts';
 import { userNameRule } from '../../plan/rules.ts';
+import { mapConcurrent } from '../../util/concurrent.ts';
+import { checkEach } from '../../util/errors/check-each.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { usageError } from '../../util/errors/usage.ts';
@@ -38,13 +40,15 @@ import { verifyEndedCredentials } from '../credentials/verify.ts';
 import { deliverRevocations } from '../deliver-certificates.ts';
 import { checkDecision, writeDecision } from './commit.ts';
 import { AccessDecision } from './decision.ts';
-import { findWritableLeases, type LeaseSearchResult } from './leases.ts';
+import { divideRevocation, readOwners } from './divided-revocation.ts';
+import { type LeaseSearchResult, readLeases, selectWritableLeases } from './leases.ts';
 import { ownRolesOf } from './own-role.ts';
 import { type AccessState, holdersOf, isPlanEnough, readOfflineState, readStateOfUsers } from './state.ts';
 
 const timeoutMs = 10_000;
 
 export interface UserRemoval extends Omit<RevocationResult, 'result'> {
+  readonly name: string;
   readonly revoked: readonly string[];
   readonly store: 'removed' | 'not-there' | { readonly unreachable: string; readonly isRunning: boolean };
   /** Whether the cluster is new, so that the user never had access. */
@@ -68,16 +72,24 @@ export interface UserRemoval extends Omit<RevocationResult, 'result'> {
 }
 
 /**
- * Revokes the user's certificates, then removes the user from the store and the plan. A repeated call completes an
- * interrupted one.
- * @throws {@link WizardError} `no-such-user` if the user is unknown, or `answer-refused` if the change to the plan is
+ * Revokes the users' certificates, then removes the users from the store and the plan. Each step is taken once for all
+ * of them. A repeated call completes an interrupted one.
+ * @returns A result for each name, in their order.
+ * @throws {@link WizardError} `no-such-user` if a user is unknown, or `answer-refused` if the change to the plan is
  * refused. Nothing has been revoked in either case.
  * @throws {@link ClusterError} if a running store rejects the removal.
  */
-export function removeUser(workspace: Workspace, name: string): Promise<UserRemoval> {
+export function removeUsers(workspace: Workspace, names: readonly string[]): Promise<readonly UserRemoval[]> {
   const { dir, signal } = workspace;
   const now = workspace.now();
-  return withLock(dir, { signal }, () => remove(workspace, name, now));
+  return withLock(dir, { signal }, () => remove(workspace, names, now));
+}
+
+/** Like {@link removeUsers}, for one user. */
+export async function removeUser(workspace: Workspace, name: string): Promise<UserRemoval> {
+  const [removal] = await removeUsers(workspace, [name]);
+  assert(removal);
+  return removal;
 }
 
 /** Throws `usage` if the name is root, which can't be removed. */
@@ -90,14 +102,16 @@ export function requireRemovableName(name: string): void {
 }
 
 /** Falls back to DIR's state on any error, so that certificates are revoked whatever is wrong with the store. */
-const readStateForRemoval = (workspace: Workspace, name: string): Promise<AccessState> =>
-  readStateOfUsers(workspace, [name]).catch((error: Error) =>
+const readStateForRemoval = (workspace: Workspace, names: readonly string[]): Promise<AccessState> =>
+  readStateOfUsers(workspace, names).catch((error: Error) =>
     workspace.signal.aborted ? Promise.reject(error) : readOfflineState(workspace, error),
   );
 
-/** Throws like {@link removeUser} if the name is unknown, so that a caller can check it before asking to confirm. */
-export async function checkUserToRemove(workspace: Workspace, name: string): Promise<void> {
-  await requireKnownUser(workspace, await readStateForRemoval(workspace, name), name, workspace.now());
+/** Throws like {@link removeUsers} if names are unknown, so that a caller can check them before asking to confirm. */
+export async function checkUsersToRemove(workspace: Workspace, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return;
+  const state = await readStateForRemoval(workspace, names);
+  await checkEach(names, (name) => requireKnownUser(workspace, state, name, workspace.now()));
 }
 
 /**
@@ -122,35 +136,44 @@ async function requireKnownUser(workspace: Workspace, state: AccessState, name: 
 }
 
 /**
- * Decides to remove a user and their own roles. The roles are kept if the store is unreachable, because only the store
- * knows all holders of a role. Pure.
+ * Decides to remove users and their own roles, as if one after another. The roles are kept if the store is
+ * unreachable, because only the store knows all holders of a role. Pure.
+ * @returns The decision, and the deleted roles by user.
  */
-export function decideUserRemoval(state: AccessState, name: string): AccessDecision {
+export function decideRemovals(
+  state: AccessState,
+  names: readonly string[],
+): { readonly decision: AccessDecision; readonly ownRoles: ReadonlyMap<string, readonly string[]> } {
   const decision = new AccessDecision(state);
-  decision.users.set(name, undefined);
-  if (state.unreachable !== undefined && !isPlanEnough(state, { endsAccess: true })) return decision;
-  const own = ownRolesOf(state.plan, state.facts, name);
-  for (const role of own) decision.deleteRole(role);
-  for (const { name: role, owner } of state.plan.access.roles) {
-    const others =
-      owner === name && !own.includes(role) ? holdersOf(state.facts, role).filter((user) => user !== name) : [];
-    if (others.length > 0) decision.notes.push(`the role ${quoteIfNeeded(role)} is kept for ${formatNames(others)}`);
+  const ownRoles = new Map<string, readonly string[]>();
+  const gone = new Set<string>();
+  for (const name of names) {
+    decision.users.set(name, undefined);
+    if (state.unreachable !== undefined && !isPlanEnough(state, { endsAccess: true })) continue;
+    const own = ownRolesOf(state.plan, state.facts, name, gone);
+    ownRoles.set(name, own);
+    gone.add(name);
+    for (const role of own) decision.deleteRole(role);
+    for (const { name: role, owner } of state.plan.access.roles) {
+      if (owner !== name || own.includes(role)) continue;
+      const others = holdersOf(state.facts, role).filter((user) => !names.includes(user));
+      if (others.length > 0) decision.notes.push(`the role ${quoteIfNeeded(role)} is kept for ${formatNames(others)}`);
+    }
   }
-  return decision;
+  return { decision, ownRoles };
 }
 
 /**
- * Ends the user's credentials, and looks for their leases. It runs before the plan changes, so that a repeated call
- * still finds the user in the plan.
+ * Ends the users' credentials, and looks for their leases. It runs before the plan changes, so that a repeated call
+ * still finds the users in the plan.
  */
-async function endAccess(workspace: Workspace, name: string) {
-  const ended = await endCredentials(workspace, { kind: 'users', names: [name], fromStore: true });
+async function endAccess(workspace: Workspace, names: readonly string[]) {
+  const ended = await endCredentials(workspace, { kind: 'users', names, fromStore: true });
   const deletion = ended.store;
   assert(deletion);
-  const store = storeOutcome(deletion);
-  const roles = 'deleted' in deletion ? deletion.deleted.get(name) : undefined;
-  const search = roles === undefined ? noLeases : await searchLeases(workspace, name, roles);
-  return { ended, store, ...search };
+  if ('failure' in deletion && !isUnavailable(deletion.failure)) throw deletion.failure;
+  const searches = await searchLeases(workspace, 'deleted' in deletion ? deletion.deleted : new Map());
+  return { ended, deletion, searches };
 }
 
 /**
@@ -164,61 +187,76 @@ function needsBlocking({ plan, history }: AccessState, name: string): boolean {
   return summarizeHistory(before).users.get(name)?.claim?.owner === 'sign-in';
 }
 
-async function confirmBlocked({ plan, dirState, now, report }: Workspace, name: string): Promise<void> {
+async function confirmBlocked({ plan, dirState, now, report }: Workspace, names: readonly string[]): Promise<void> {
+  const who = formatNames(names);
   report.say(
-    `added ${name} to portal.signIn.blocked; to let them sign in again, delete that, and run ${command('apply')}`,
+    `added ${who} to portal.signIn.blocked; to let them sign in again, delete that, and run ${command('apply')}`,
   );
   if ((await synchronizePortal(plan, dirState, now())).signInOutdated)
-    leaveStep(report, `${name} can sign in again until the portal has its new settings: ${command('apply')}`);
+    leaveStep(report, `${who} can sign in again until the portal has its new settings: ${command('apply')}`);
 }
 
-async function remove(workspace: Workspace, name: string, now: Date): Promise<UserRemoval> {
-  const { plan, dir, dirState } = workspace;
-  requireRemovableName(name);
-  const state = await readStateForRemoval(workspace, name);
-  await requireKnownUser(workspace, state, name, now);
-  const blocks = needsBlocking(state, name);
-  const change = await checkDecision(workspace, decideUserRemoval(state, name), {
+async function remove(workspace: Workspace, names: readonly string[], now: Date): Promise<readonly UserRemoval[]> {
+  const { dir, dirState } = workspace;
+  names.forEach(requireRemovableName);
+  const state = await readStateForRemoval(workspace, names);
+  for (const name of names) await requireKnownUser(workspace, state, name, now);
+  const blocked = names.filter((name) => needsBlocking(state, name));
+  const { decision, ownRoles } = decideRemovals(state, names);
+  const change = await checkDecision(workspace, decision, {
     endsAccess: true,
-    ...(blocks && { portal: true, edit: (text) => withBlockedUser(text, name) }),
+    ...(blocked.length > 0 && { portal: true, edit: (text) => withBlockedUsers(text, blocked) }),
   });
-  const { ended, store, leases, unseen, leasesError } = await endAccess(workspace, name);
+  const { ended, deletion, searches } = await endAccess(workspace, names);
   const { workspace: edited, difference, isOnlyPlanned } = await writeDecision(change);
-  const { result: revoked, listed, delivered } = ended;
-  const hasCa = !(await needsCaImport(plan, dirState));
+  const kits = new Map<string, string | undefined>();
   // An invalid user name has no kit, and is not safe to use in a path.
-  const kit = userNameRule(name) === undefined ? await moveToRetired(dir, kitFolder(name), now) : undefined;
+  for (const name of names.filter((each) => userNameRule(each) === undefined))
+    kits.set(name, await moveToRetired(dir, kitFolder(name), now));
   await syncPortalRecords(edited.plan, dirState, now);
   const uploadFailure = await deliverRevocations(edited);
-  if (blocks) await confirmBlocked(edited, name);
-  const isGone = userRemovedProbe(name, !hasCa || (await hasUnrevokedCertificates(dirState, name, now)));
-  const verifications = isOnlyPlanned ? [] : await verifyEndedCredentials(edited, ended, [isGone]);
-  const left = isOnlyPlanned ? [] : ended.stillWorks;
-  return {
-    revoked,
-    listed,
-    delivered,
-    verifications,
-    uploadFailure,
-    store: isOnlyPlanned ? 'not-there' : store,
-    isOnlyPlanned,
-    stillWorks: [...left.filter(({ kind }) => !(blocks && kind === 'sign-in')), ...acceptedCertificates(verifications)],
-    leases,
-    leasesUnseen: unseen,
-    leasesError,
-    removedRoles: [...change.decision.storedRoles.keys()],
-    kit,
-    plan: edited.plan,
-    difference,
-  };
+  if (blocked.length > 0) await confirmBlocked(edited, blocked);
+  const all = isOnlyPlanned
+    ? []
+    : await verifyEndedCredentials(edited, ended, await removalProbes(workspace, names, now));
+  const shareOf = divideRevocation(await readOwners(dir, ended, all), ended, all);
+  return names.map((name, at) => {
+    const { revoked, verifications } = shareOf(name);
+    const isOwn = (user: string): boolean => user === name || (at === 0 && !names.includes(user));
+    const left = (isOnlyPlanned ? [] : ended.stillWorks).filter(
+      ({ kind, user }) => isOwn(user) && !(kind === 'sign-in' && blocked.includes(name)),
+    );
+    const { leases, unseen, leasesError } = searches.get(name) ?? noLeases;
+    return {
+      name,
+      revoked,
+      listed: ended.listed,
+      delivered: ended.delivered,
+      verifications,
+      uploadFailure,
+      store: isOnlyPlanned ? 'not-there' : storeOutcome(deletion, name),
+      isOnlyPlanned,
+      stillWorks: [...left, ...acceptedCertificates(verifications)],
+      leases,
+      leasesUnseen: unseen,
+      leasesError,
+      removedRoles: ownRoles.get(name) ?? [],
+      kit: kits.get(name),
+      plan: edited.plan,
+      difference: difference.filter(({ user }) => isOwn(user)),
+    };
+  });
 }
 
 /**
- * Whether the user may still have a certificate from before the adoption. Such a certificate is revoked only if it was
- * found and no member presents it.
+ * A user may still have a certificate from before the adoption. Such a certificate is revoked only if it was found and
+ * no member presents it.
  */
-async function hasUnrevokedCertificates(dirState: DirState, name: string, now: Date): Promise<boolean> {
-  return (await findNameRisks(dirState, [name], now)).some(({ hasUnknownCertificate }) => hasUnknownCertificate);
+async function removalProbes({ plan, dirState }: Workspace, names: readonly string[], now: Date): Promise<Probe[]> {
+  if (await needsCaImport(plan, dirState)) return names.map((name) => userRemovedProbe(name, true));
+  const risks = (await findNameRisks(dirState, names, now)).filter((risk) => risk.hasUnknownCertificate);
+  const withUnknown = new Set(risks.map(({ name }) => name));
+  return names.map((name) => userRemovedProbe(name, withUnknown.has(name)));
 }
 
 type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;
@@ -226,35 +264,39 @@ type LeaseSearch = LeaseSearchResult & Pick<UserRemoval, 'leasesError'>;
 const noLeases: LeaseSearch = { leases: [], unseen: 0, leasesError: undefined };
 
 /**
- * Finds the leases on keys that the user could write. A failure is returned as `leasesError`, so that the user is still
- * removed.
+ * Finds the leases on keys that each user could write. A failure is returned as `leasesError`, so that the users are
+ * still removed.
+ * @param deleted - The roles that each user had.
  */
 async function searchLeases(
   { plan, dir, dirState, signal }: Workspace,
-  name: string,
-  roles: readonly string[],
-): Promise<LeaseSearch> {
-  // Include the user's former roles, because a lease outlasts the role with which it was created.
-  const former = summarizeHistory(await openHistoryFile(dir).read()).users.get(name)?.ended;
-  const search = async (client: EtcdClient, late: AbortSignal): Promise<LeaseSearch> => {
-    const ended = (await client.auth.roleList({ signal: late })).filter((role) => former?.has(role));
-    const permissions = await readRolePermissions(client, [...new Set([...roles, ...ended])], late);
-    return { ...(await findWritableLeases(client, permissions, late)), leasesError: undefined };
+  deleted: ReadonlyMap<string, readonly string[]>,
+): Promise<ReadonlyMap<string, LeaseSearch>> {
+  if (deleted.size === 0) return new Map();
+  const { users } = summarizeHistory(await openHistoryFile(dir).read());
+  const search = async (client: EtcdClient, late: AbortSignal): Promise<[string, LeaseSearch][]> => {
+    const { leases, unseen } = await readLeases(client, late);
+    if (leases.length + unseen === 0) return [];
+    const existing = await client.auth.roleList({ signal: late });
+    return mapConcurrent([...deleted], async ([name, roles]) => {
+      // Include the user's former roles, because a lease outlasts the role with which it was created.
+      const ended = existing.filter((role) => users.get(name)?.ended.has(role));
+      const permissions = await readRolePermissions(client, [...new Set([...roles, ...ended])], late);
+      return [name, { leases: selectWritableLeases(leases, permissions), unseen, leasesError: undefined }];
+    });
   };
   try {
-    return await withRootClient(plan, dirState, (client) =>
-      withTimeout(timeoutMs, signal, (late) => search(client, late)),
+    return new Map(
+      await withRootClient(plan, dirState, (client) => withTimeout(timeoutMs, signal, (late) => search(client, late))),
     );
   } catch (error) {
     if (signal.aborted || !(error instanceof ClusterError)) throw error;
-    return { ...noLeases, leasesError: error.message };
+    return new Map(deleted.keys().map((name) => [name, { ...noLeases, leasesError: error.message }]));
   }
 }
 
-/** Summarizes what happened to the user in the store. It rethrows the failure unless the store was unreachable. */
-function storeOutcome(deletion: StoreDeletion): UserRemoval['store'] {
-  if ('deleted' in deletion) return deletion.deleted.size > 0 ? 'removed' : 'not-there';
-  if (isUnavailable(deletion.failure))
-    return { unreachable: deletion.failure.message, isRunning: hasServerResponded(deletion.failure) };
-  throw deletion.failure;
+/** Summarizes what happened to the user in the store. */
+function storeOutcome(deletion: StoreDeletion, name: string): UserRemoval['store'] {
+  if ('deleted' in deletion) return deletion.deleted.has(name) ? 'removed' : 'not-there';
+  return { unreachable: deletion.failure.message, isRunning: hasServerResponded(deletion.failure) };
 }

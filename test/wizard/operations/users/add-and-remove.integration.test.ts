@@ -100,8 +100,8 @@ requires('etcd', 'etcdctl').test(`${seesNothingMore}: etcd`, endsWatches('etcd')
 test('user remove completes when repeated after being killed at any time', async (t) => {
   const cluster = await appliedCluster(t);
   t.is((await cluster.run(['up', '-d'])).code, 0);
-  t.is((await cluster.run(['user', 'add', 'ann', '--role', 'writer'])).code, 0);
-  const words = ['user', 'remove', 'ann', '--yes'];
+  t.is((await cluster.run(['user', 'add', 'ann', 'bob', '--role', 'writer'])).code, 0);
+  const words = ['user', 'remove', 'bob', 'ann', '--yes'];
   let kills = 0;
   // The steps grow, so that a slow machine needs few more rounds.
   for (let ms = 250; ; ms += Math.max(75, ms / 8)) {
@@ -126,7 +126,7 @@ test('user remove completes when repeated after being killed at any time', async
     ['revoked'],
   );
   t.false(existsSync(cluster.at('users/ann')));
-  t.is(readdirSync(cluster.at('retired/users')).length, 1);
+  t.is(readdirSync(cluster.at('retired/users')).length, 2);
 });
 
 test("existing client certificates with a user's name are reported by user add, and revoked by user remove", async (t) => {

@@ -1,13 +1,14 @@
+import assert from 'node:assert';
 import { keyToLatin1, type LeaseInfo } from '#cluster';
 import { describeDifference } from '../../../../access/difference.ts';
 import { formatKey } from '../../../../access/format-keys.ts';
 import { enforcementSteps } from '../../../../access/probes/revocations.ts';
-import { isRefuted, membersOf, verificationsJson } from '../../../../access/probes/verification.ts';
+import { isRefuted, membersOf, type Verification, verificationsJson } from '../../../../access/probes/verification.ts';
 import { synchronizePortal } from '../../../../access/records/synchronize.ts';
 import { needsCaImport } from '../../../../artifacts/missing-ca.ts';
 import { withDirLedger } from '../../../../dir/authority.ts';
 import type { Workspace } from '../../../../members/workspace.ts';
-import { withoutMemberCertificates } from '../../../../operations/adopt/presented.ts';
+import { type MemberCertificate, withoutMemberCertificates } from '../../../../operations/adopt/presented.ts';
 import {
   certificatesSharedWithMembers,
   validUserCertificates,
@@ -15,13 +16,12 @@ import {
 import { reportCrlDistribution } from '../../../../operations/deliver-certificates.ts';
 import { describeLease, formatLeaseId } from '../../../../operations/users/leases.ts';
 import {
-  checkUserToRemove,
-  removeUser,
+  checkUsersToRemove,
+  removeUsers,
   requireRemovableName,
   type UserRemoval,
 } from '../../../../operations/users/remove.ts';
 import { usersOf } from '../../../../plan/plan.ts';
-import { checkEach } from '../../../../util/errors/check-each.ts';
 import { type ExitCode, exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { renderHint } from '../../../../util/errors/hints.ts';
 import { resumeAfterFailureHint } from '../../../../util/errors/store-hints.ts';
@@ -39,37 +39,33 @@ export async function userRemoveCommand(context: Context, given: Options<'user r
   const names = [...new Set(given.names)];
   await review(context, given, await readWorkspace(context), names);
 
-  const removals: (readonly [name: string, removal: UserRemoval])[] = [];
-  const codes: ExitCode[] = [];
-  for (const name of names) {
-    const workspace = await readWorkspace(context);
-    terminal.holdMessages();
-    const removed = await removeUser(workspace, name);
-    const removal = { ...removed, stillWorks: await stillWorksAtEnd(workspace, given, removed) };
-    removals.push([name, removal]);
-    codes.push(await printRemoval(context, workspace, name, removal));
-  }
-  const users = removals.map(([name, removal]) => removalJson(name, removal));
-  const failure = findFailure(removals);
-  const [, last] = removals.at(-1) ?? [];
+  const workspace = await readWorkspace(context);
+  terminal.holdMessages();
+  const removed = await removeUsers(workspace, names);
+  const [first] = removed;
+  assert(first);
+  // One restart closes the connections of all users, or of none.
+  const verifications = removed.flatMap((removal) => removal.verifications);
+  const credentials = removed.flatMap(({ stillWorks }) => stillWorks);
+  const left = new Set(await stillWorksAtEnd(workspace, given, { ...first, verifications, stillWorks: credentials }));
+  const removals = removed.map((each) => ({ ...each, stillWorks: each.stillWorks.filter((one) => left.has(one)) }));
+  await reportCrlDistribution(workspace, first);
+  const codes = removals.map((removal) => printRemoval(context, removal));
+  const users = removals.map((removal) => removalJson(removal.name, removal));
+  const failure = findStoreFailure(removals) ?? first.uploadFailure;
   return {
     json: () => (users.length === 1 ? { ...users[0] } : { users }),
     async afterwards() {
-      if (failure === undefined && last !== undefined) await sayHowToReject(await readWorkspace(context), last);
+      if (failure === undefined) await sayHowToReject(await readWorkspace(context), verifications);
     },
     failure,
     exitCode: codes.find((code) => code !== exitCodes.done) ?? exitCodes.done,
   };
 }
 
-/** Reports one user's removal at once, because that of the next may fail. */
-async function printRemoval(
-  { terminal }: Context,
-  workspace: Workspace,
-  name: string,
-  removal: UserRemoval,
-): Promise<ExitCode> {
-  await reportCrlDistribution(workspace, removal);
+function printRemoval({ terminal }: Context, removal: UserRemoval): ExitCode {
+  const { name } = removal;
+  terminal.holdMessages();
   detailsOf(name, removal).forEach(terminal.detail);
   if (removal.leasesError !== undefined) {
     terminal.warn(`leases of ${name} may remain, but could not be listed: ${removal.leasesError}`);
@@ -78,23 +74,20 @@ async function printRemoval(
   return printSummary(terminal, describeRemoval(name, removal));
 }
 
-function findFailure(removals: readonly (readonly [name: string, removal: UserRemoval])[]): Error | undefined {
-  const left = removals.flatMap(([name, { store }]) => (typeof store === 'string' ? [] : { name, ...store }));
+function findStoreFailure(removals: readonly UserRemoval[]): Error | undefined {
+  const left = removals.flatMap(({ name, store }) => (typeof store === 'string' ? [] : { name, ...store }));
   const [first] = left;
-  if (first !== undefined) {
-    const who = `${formatNames(left.map(({ name }) => name))} ${left.length === 1 ? 'is' : 'are'}`;
-    const hint = resumeAfterFailureHint(first.isRunning, 'start the cluster');
-    return new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
-  }
-  // Each upload has the revocations of all earlier removals.
-  return removals.at(-1)?.[1].uploadFailure;
+  if (first === undefined) return undefined;
+  const who = `${formatNames(left.map(({ name }) => name))} ${left.length === 1 ? 'is' : 'are'}`;
+  const hint = resumeAfterFailureHint(first.isRunning, 'start the cluster');
+  return new WizardError('not-running', `${who} still in the store: ${first.unreachable}`, { hint });
 }
 
 /**
  * Explains how to make a member load the revocation list. Until it does, the removed user's certificate can still
  * connect, although it has no access to keys.
  */
-async function sayHowToReject(workspace: Workspace, { verifications }: UserRemoval): Promise<void> {
+async function sayHowToReject(workspace: Workspace, verifications: readonly Verification[]): Promise<void> {
   if (verifications.some(isRefuted)) return;
   const [member] = membersOf(verifications.filter(({ claim }) => claim === 'certificate-unusable'));
   if (member !== undefined) workspace.report.hint(renderHint(await enforcementSteps(workspace, member)));
@@ -111,24 +104,24 @@ async function review(
   names.forEach(requireRemovableName);
   const { store } = await synchronizePortal(plan, dirState, now());
   const known = new Set([...usersOf(plan), ...(store?.people ?? [])].map(({ name }) => name));
-  let certificates = 0;
-  await checkEach(names, async (name) => {
-    const count = await countRevocableCertificates(workspace, name);
-    certificates += count;
-    if (known.has(name) || count > 0) return;
-    await checkUserToRemove(workspace, name);
-    report.say(`${name} is not in the plan and has no valid certificate`);
-  });
+  const counts = await countRevocableCertificates(workspace, names);
+  const certificates = counts.reduce((sum, count) => sum + count, 0);
+  const doubtful = names.filter((name, at) => !known.has(name) && !counts[at]);
+  await checkUsersToRemove(workspace, doubtful);
+  for (const name of doubtful) report.say(`${name} is not in the plan and has no valid certificate`);
   const which = certificates === 1 ? 'the certificate' : `${certificates} certificates`;
   const revoking = certificates === 0 ? '' : ` and revoke ${which}`;
   await requireConfirmation(context, given, `Remove ${names.join(', ')}${revoking}? This can't be undone.`);
 }
 
-async function countRevocableCertificates(workspace: Workspace, name: string): Promise<number> {
+async function countRevocableCertificates(workspace: Workspace, names: readonly string[]): Promise<readonly number[]> {
   const { plan, dir, dirState, now } = workspace;
-  if (await needsCaImport(plan, dirState)) return 0;
-  const valid = await withDirLedger({ dir }, (ledger) => validUserCertificates(ledger, { name, plan }, now()));
-  return withoutMemberCertificates(valid, await certificatesSharedWithMembers(workspace, name)).length;
+  if (await needsCaImport(plan, dirState)) return [];
+  const shared: MemberCertificate[] = [];
+  for (const name of names) shared.push(...(await certificatesSharedWithMembers(workspace, name)));
+  return withDirLedger({ dir }, (ledger) =>
+    names.map((name) => withoutMemberCertificates(validUserCertificates(ledger, { name, plan }, now()), shared).length),
+  );
 }
 
 const admittedBy = ({ verifications }: UserRemoval): readonly string[] => membersOf(verifications.filter(isRefuted));
