@@ -28,6 +28,10 @@ export async function costOfRun(words: readonly string[], cwd?: string): Promise
 export async function medianCost(rounds: number, measure: (round: number) => Promise<Cost>): Promise<Cost> {
   const costs: Cost[] = [];
   for (let round = 0; round < rounds; round += 1) costs.push(await measure(round));
+  return medianOf(costs);
+}
+
+export function medianOf(costs: readonly Cost[]): Cost {
   const of = (figure: keyof Cost): number => median(costs.map((cost) => cost[figure]));
   return { seconds: of('seconds'), cpuSeconds: of('cpuSeconds'), megabytes: of('megabytes') };
 }

@@ -19,6 +19,8 @@ export interface Population {
   readonly members: number;
   readonly users: number;
   readonly rolesEach: number;
+  /** Lets a second cluster run at the same time. */
+  readonly portOffset?: number;
 }
 
 export const basePort = 24_600;
@@ -34,20 +36,20 @@ export const runCommand = ({ program, dir }: Population, line: string): ReturnTy
   costOfRun([process.execPath, program, ...line.split(' '), '--dir', dir]);
 
 /** The options with which etcdctl connects as root. */
-export const etcdctlOptions = ({ dir, members }: Population): string[] => [
-  `--endpoints=${numbered(members, (n) => `https://127.0.0.1:${basePort + 10 * n}`).join()}`,
+export const etcdctlOptions = ({ dir, members, portOffset = 0 }: Population): string[] => [
+  `--endpoints=${numbered(members, (n) => `https://127.0.0.1:${basePort + portOffset + 10 * n}`).join()}`,
   `--cacert=${join(dir, 'users/root/ca.crt')}`,
   `--cert=${join(dir, 'users/root/root.crt')}`,
   `--key=${join(dir, 'users/root/root.key')}`,
 ];
 
-function planOf({ engine, members, users, rolesEach }: Population): object {
+function planOf({ engine, members, users, rolesEach, portOffset = 0 }: Population): object {
   const roles = Math.max(rolesEach, Math.ceil(users / usersPerRole));
   return {
     version: 1,
     cluster: { name: 'bench', engine, run: 'local' },
     members: numbered(members, (n) => {
-      const clientPort = basePort + 10 * n;
+      const clientPort = basePort + portOffset + 10 * n;
       return { name: `m${n + 1}`, host: '127.0.0.1', clientPort, peerPort: clientPort + 1 };
     }),
     access: {

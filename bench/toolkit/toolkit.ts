@@ -5,10 +5,12 @@ import { lastRelease, releasedMain } from '../../test/support/released.ts';
 import { type EngineName, quorate } from '../clusters.ts';
 import { shown, table } from '../figures.ts';
 import type { Section } from '../section.ts';
+import { measureBatches } from './batches.ts';
 import { type Comparison, compareWithHand } from './by-hand.ts';
 import { type Cost, type Costs, costOfRun, medianCost } from './cost.ts';
 import { measureFeatures } from './features.ts';
 import type { Population } from './population.ts';
+import { compareStarts } from './starts.ts';
 
 export interface ToolkitOptions extends Pick<Population, 'rolesEach'> {
   readonly folder: string;
@@ -75,10 +77,13 @@ export async function measureToolkit({ folder, sizes, rounds, ...shape }: Toolki
     await measureInstaller(quorate, join(folder, 'server'), rounds),
     await measureInstaller(released, join(folder, 'released-server'), rounds),
   ];
+  const batches = await measureBatches(population('batches', quorate, sizes.at(-1)), rounds);
+  const starts = await compareStarts(population('starts', quorate, 3, 3), released, rounds);
   const tables = [
     growthTable(sizes, measured, earlier),
     comparisonTable('by hand', byHand),
-    comparisonTable(lastRelease.version, [installer]),
+    comparisonTable(lastRelease.version, [installer, ...starts]),
+    comparisonTable('one name, or the first run', batches),
   ];
-  return { table: tables.join('\n\n'), data: { measured, earlier, byHand, installer } };
+  return { table: tables.join('\n\n'), data: { measured, earlier, byHand, installer, starts, batches } };
 }
