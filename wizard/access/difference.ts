@@ -1,5 +1,6 @@
 // Lists a comparison of access by what each user can do, and words the result for the reports of commands.
 
+import { coversIntervals } from '#cluster';
 import type { Reporter } from '../dir/session.ts';
 import {
   type EffectivePermissions,
@@ -16,9 +17,17 @@ import type { AccessDifference } from './access-difference.ts';
 import { accessInEffect, compareAccess, type DatedRole, type UserComparison } from './comparison.ts';
 import type { AccessFacts } from './desired/facts.ts';
 import { type RoleReport, reportAccess } from './desired/report.ts';
-import { formatPermissionDifference } from './format-keys.ts';
+import { type DifferenceLine, formatKeyInterval, listPermissionDifference } from './format-keys.ts';
 
 export const newPasswordOf = (user: string): AccessDifference => ({ user, change: 'gains', access: 'a new password' });
+
+/** The key of a text for people. As a symbol, it is not part of the JSON output. */
+const ability = Symbol('ability');
+
+interface WordedDifference extends AccessDifference {
+  /** For a gain with exceptions that the user had already: what the user can do now, such as `read every key`. */
+  readonly [ability]?: string;
+}
 
 /** The part of a user's permissions that expires at `until`, or never if that is undefined. */
 interface Term {
@@ -44,6 +53,16 @@ function termsOf(roles: readonly DatedRole[] = []): readonly Term[] {
   });
 }
 
+/**
+ * "gains read every key except prefix /" is exact for a user who could read `/`, but reads as if those keys were denied.
+ * Returns the wording without the exceptions, provided that the user has them for at least as long.
+ */
+function describeAbility({ modes, whole }: DifferenceLine, after: readonly Term[], until?: string): string | undefined {
+  const lasting = allOf(after.filter((term) => !endsBefore(term.until, until)));
+  if (whole === undefined || !modes.every((mode) => coversIntervals(lasting[mode], [whole]))) return undefined;
+  return `${modes.join(' and ')} ${formatKeyInterval(whole)}`;
+}
+
 function compareTerms(user: string, before: readonly Term[], after: readonly Term[]): AccessDifference[] {
   const entries = (
     change: AccessDifference['change'],
@@ -51,13 +70,17 @@ function compareTerms(user: string, before: readonly Term[], after: readonly Ter
     until?: string,
     previousUntil?: string,
   ) =>
-    formatPermissionDifference(allowed).map((access) => ({
-      user,
-      change,
-      access,
-      ...(until && { until }),
-      ...(previousUntil && { previousUntil }),
-    }));
+    listPermissionDifference(allowed).map((line): WordedDifference => {
+      const worded = change === 'gains' ? describeAbility(line, after, until) : undefined;
+      return {
+        user,
+        change,
+        access: line.text,
+        ...(until && { until }),
+        ...(previousUntil && { previousUntil }),
+        ...(worded && { [ability]: worded }),
+      };
+    });
   const redated = (term: Term): AccessDifference[] =>
     before
       .filter(({ until }) => until !== term.until)
@@ -119,11 +142,17 @@ const maxLines = 20;
  * one.
  */
 export function describeDifference(difference: readonly AccessDifference[]): readonly string[] {
-  const entries = difference.filter((entry) => !limitsPermanentAccess(entry));
-  const changes = groupsOf(entries, (entry) => [entry.change, entry.access, describeEnd(entry)]).map((same) => ({
-    subject: `${same.length > 1 ? 'each of ' : ''}${formatNames(same.map(({ user }) => user))} ${same[0].change}`,
-    access: same[0].access,
-    end: describeEnd(same[0]),
+  const entries = difference
+    .filter((entry) => !limitsPermanentAccess(entry))
+    .map((entry: WordedDifference) => ({
+      user: entry.user,
+      verb: entry[ability] === undefined ? entry.change : 'can now',
+      access: entry[ability] ?? entry.access,
+      end: describeEnd(entry),
+    }));
+  const changes = groupsOf(entries, ({ verb, access, end }) => [verb, access, end]).map((same) => ({
+    ...same[0],
+    subject: `${same.length > 1 ? 'each of ' : ''}${formatNames(same.map(({ user }) => user))} ${same[0].verb}`,
   }));
   const lines = groupsOf(changes, ({ subject, end }) => [subject, end]).map(
     (same) => `${same[0].subject} ${same.map(({ access }) => access).join(', ')}${same[0].end}`,

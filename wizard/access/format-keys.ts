@@ -48,9 +48,17 @@ export function formatPermissions({ read, write }: EffectivePermissions): string
   ];
 }
 
-/** Describes intervals, and writes a prefix with gaps as one line, such as `prefix /a/ except prefix /a/b/`. */
-function formatRemainders(intervals: IntervalSet): string[] {
-  const lines: string[] = [];
+/** A range of keys that may have gaps. */
+interface Remainder {
+  /** Such as `prefix /a/ except prefix /a/b/`. */
+  readonly text: string;
+  /** The range including its gaps, if it has any. */
+  readonly whole?: Interval;
+}
+
+/** Describes intervals, and joins those of a prefix with gaps. */
+function findRemainders(intervals: IntervalSet): Remainder[] {
+  const found: Remainder[] = [];
   let rest = intervals;
   for (let [first] = rest; first !== undefined; [first] = rest) {
     const { from } = first;
@@ -59,17 +67,29 @@ function formatRemainders(intervals: IntervalSet): string[] {
       rest.findIndex(({ to }) => hasName({ from, to })),
     );
     const whole = { from, to: rest[last]?.to };
-    const gaps = formatRemainders(subtractIntervals([whole], rest.slice(0, last + 1)));
-    const exceptions = gaps.map((gap) => (gap.includes(' except ') ? `(${gap})` : gap)).join(' and ');
-    lines.push(formatKeyInterval(whole) + (exceptions && ` except ${exceptions}`));
+    const gaps = findRemainders(subtractIntervals([whole], rest.slice(0, last + 1)));
+    const exceptions = gaps.map((gap) => (gap.whole === undefined ? gap.text : `(${gap.text})`)).join(' and ');
+    const text = formatKeyInterval(whole);
+    found.push(gaps.length === 0 ? { text } : { text: `${text} except ${exceptions}`, whole });
     rest = rest.slice(last + 1);
   }
-  return lines;
+  return found;
+}
+
+/** A line of `formatPermissionDifference`. Its text begins with the kinds of access. */
+export interface DifferenceLine extends Remainder {
+  readonly modes: readonly (keyof EffectivePermissions)[];
+}
+
+export function listPermissionDifference({ read, write }: EffectivePermissions): DifferenceLine[] {
+  const byText = (intervals: IntervalSet) => new Map(findRemainders(intervals).map((each) => [each.text, each]));
+  const found = { read: byText(read), write: byText(write) };
+  return [...new Map([...found.read, ...found.write]).values()].map((remainder) => {
+    const modes = (['read', 'write'] as const).filter((mode) => found[mode].has(remainder.text));
+    return { ...remainder, modes, text: `${modes.join('')} ${remainder.text}` };
+  });
 }
 
 /** Describes the difference between two sets of permissions, in lines such as `read prefix /a/ except prefix /a/b/`. */
-export function formatPermissionDifference({ read, write }: EffectivePermissions): string[] {
-  const [reads, writes] = [new Set(formatRemainders(read)), new Set(formatRemainders(write))];
-  const accessTo = (keys: string): string => (reads.has(keys) ? 'read' : '') + (writes.has(keys) ? 'write' : '');
-  return [...new Set([...reads, ...writes])].map((keys) => `${accessTo(keys)} ${keys}`);
-}
+export const formatPermissionDifference = (difference: EffectivePermissions): string[] =>
+  listPermissionDifference(difference).map(({ text }) => text);

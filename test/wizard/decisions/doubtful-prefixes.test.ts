@@ -6,6 +6,7 @@ for (const [permissions, warnings] of [
   ['read /a/, write /b', []],
   ['read traefik, read skydns', []],
   ['read', [/every key/]],
+  ['read /', [/only keys that begin with a slash/]],
   ['read /a/*, write /a/*', [/no wildcards/]],
   ['read /a/,/b/', [/with a comma/]],
   ['read /a/, read dave', [/"dave" is used as a prefix/]],

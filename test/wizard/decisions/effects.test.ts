@@ -66,7 +66,8 @@ const cases: readonly (readonly [readonly string[], RegExp, RegExp?])[] = [
   [['user grant bob team'], /nothing changed/, /granted|verified/],
   [['role revoke team --read /other/'], /nothing changed/, /verified/],
   [['role revoke team --read /pay/'], /each of bob, eve loses read prefix \/pay\//],
-  [['user grant bob --read /'], /bob gains read prefix \/ except prefix \/pay\/ \(/],
+  [['user grant bob --read /'], /bob can now read prefix \/ \(/, /except/],
+  [['user grant bob --read /', 'user grant bob --read '], /bob can now read every key \(/, /except/],
   [
     [`user grant bob --write /team/ ${until}`],
     /end date has no effect .* write prefix \/team\/, through the role team/,
@@ -94,6 +95,12 @@ for (const [lines, expected, unexpected = /error/] of cases)
     t.regex(output, expected);
     t.notRegex(output, unexpected);
   });
+
+test.serial('the JSON of a gain has only the keys that are new', async (t) => {
+  const { dir } = await startTeam(t);
+  const { difference } = JSON.parse((await run(t, dir, 'user grant bob --read / --json')).stdout);
+  t.deepEqual(difference, [{ user: 'bob', change: 'gains', access: 'read prefix / except prefix /pay/' }]);
+});
 
 test.serial('a pending edit of a role is neither applied nor an obstacle', async (t) => {
   const { root, editPlan, said } = await startTeam(t);

@@ -93,6 +93,8 @@ export function findDoubtfulPrefixes(permissions: readonly PlanPermission[]): re
   return [...new Set(prefixes)].flatMap((prefix) => {
     const quoted = quoteValue(prefix);
     if (prefix === '') return 'the empty prefix covers every key';
+    if (prefix === '/' && !prefixes.includes(''))
+      return "the prefix / covers only keys that begin with a slash; the prefix '' covers every key";
     if (prefix.includes('*')) return `etcd has no wildcards, so the * in ${quoted} matches only itself`;
     if (prefix.includes(',')) return `${quoted} is one prefix, with a comma in it; separate several with spaces`;
     return hasPaths && !prefix.includes('/')
