@@ -1,5 +1,6 @@
 // Describes what a user can do according to the store. This is shown after a grant and before an approval.
 
+import { rootUserAndRole } from '../plan/plan.ts';
 import { compareEnds, type EndDateFormat, formatEndDate, hasPassed, noEndDate, toPlanExpiry } from '../plan/until.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { quoteIfNeeded } from '../util/format.ts';
@@ -98,5 +99,6 @@ export function describeRole(
   formatDate: EndDateFormat = formatEndDate,
 ): string {
   const end = until === undefined ? 'no end date' : `until ${formatDate(until)}`;
-  return `${quoteIfNeeded(role)}: ${permissions.join(', ') || 'no permissions'}; ${end}`;
+  const allowed = role === rootUserAndRole ? 'administrator of all keys, users and members' : permissions.join(', ');
+  return `${quoteIfNeeded(role)}: ${allowed || 'no permissions'}; ${end}`;
 }

@@ -27,7 +27,10 @@ test('user list shows the roles that are held, and marks those that differ from 
     roles: ['root'],
     owner: 'plan',
   });
-  t.regex((await cluster.run(['user', 'show', 'bob'])).stdout, /root: readwrite every key; .*\(direct\)/);
+  t.regex(
+    (await cluster.run(['user', 'show', 'bob'])).stdout,
+    /root: administrator of all keys, users and members; .*\(direct\)/,
+  );
 
   await runOk(t, cluster, 'user', 'grant', 'bob', 'writer');
   t.regex(await root('user', 'get', 'app'), /root/, 'a command for one user changes no other');

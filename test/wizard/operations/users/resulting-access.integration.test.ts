@@ -69,7 +69,7 @@ requires('etcdctl', 'tmux').test("a grant shows all of the user's access, and pr
   t.regex(await fails(t, cluster, 'bootstrap'), /already has a user alex, with the roles root/);
   t.false(existsSync(cluster.at('users/alex')));
   cluster.writePlan(() => withoutAlex);
-  t.regex(await run('user add alex --role writer root --long-lived'), / root: readwrite every key; no end date/);
+  t.regex(await run('user add alex --role writer root --long-lived'), / root: administrator of .*; no end date/);
   const expiryOf = (file: string) => new X509Certificate(readFileSync(cluster.at(`users/alex/${file}`))).validTo;
   t.is(expiryOf('alex.crt'), expiryOf('ca.crt'));
   t.regex(await fails(t, cluster, 'user', 'remove', 'Alex', '--yes'), /did you mean alex\?/);
