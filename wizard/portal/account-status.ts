@@ -36,6 +36,7 @@ const readers: ReadonlyMap<string, StatusReader> = new Map([
   ['useraccountcontrol', (cell) => (/^\d+$/.test(cell) ? (Number(cell) & accountDisable) === 0 : undefined)],
   // Entra ID, and the Microsoft 365 admin center
   ['accountenabled', readEnabled],
+  ['blocksignin', readDisabled],
   ['blockcredential', readDisabled],
   // Google Workspace: "Status [READ ONLY]" in the Admin console, and the fields of its API
   ['status', readStatus],

@@ -28,7 +28,19 @@ const formatHint = 'the columns are name, role, and optionally until';
 
 /** The headings of each column, the preferred one first. Other columns are ignored. */
 const headings = {
-  name: ['user', 'username', 'login', 'loginname', 'account', 'accountname', 'name', 'email', 'emailaddress', 'mail'],
+  name: [
+    'user',
+    'username',
+    'login',
+    'loginname',
+    'account',
+    'accountname',
+    'name',
+    'email',
+    'emailaddress',
+    'mail',
+    'userprincipalname',
+  ],
   roles: ['role', 'roles', 'rolename'],
   until: [
     'until',
@@ -86,14 +98,15 @@ function parseRows(text: string, delimiter: string, firstLine: number): readonly
 
 type Columns = Record<keyof typeof headings, number>;
 
-const toHeading = (cell: string): string => cell.toLowerCase().replace(/\(.*\)|\[.*\]|[\s_:*\ufffd-]/g, '');
+const toHeading = (cell: string): string =>
+  cell.toLowerCase().replace(/\(.*\)|\[.*\](?:\s*required$)?|[\s_:*\ufffd-]/g, '');
 
 const hasMostlyUserNames = (rows: readonly Row[], column: number): boolean =>
   rows.filter(({ record }) => mayBeUserName(record[column])).length > rows.length / 2;
 
 /**
- * Returns the position of each column, if the row has headings. A remark, as in `Until (UTC)` or
- * `Status [READ ONLY]`, is ignored.
+ * Returns the position of each column, if the row has headings. A remark, as in `Until (UTC)`,
+ * `Status [READ ONLY]` or `Name [displayName] Required`, is ignored.
  * @param below - The rows below it. If most values in the column `name` are not user names, a column of addresses is
  *   used instead. A single typo does not cause that.
  */

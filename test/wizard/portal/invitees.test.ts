@@ -204,6 +204,13 @@ const directoryExports = {
   'Active Directory, saved by Excel': 'Name;Enabled\nann;TRUE\nbob;FALSE\nnot a name;FALSE\n',
   "Active Directory's flags": 'name,userAccountControl\nann,66048\nbob,514\n',
   'Entra ID': 'displayName,mail,accountEnabled\nAnn Lee,ann,True\nBob Ray,bob,False\n',
+  "Entra ID's download": 'userPrincipalName,displayName,accountEnabled\nann,Ann Lee,True\nbob,Bob Ray,False\n',
+  "Entra ID's template for new users": [
+    'version:v1.0,,',
+    'Name [displayName] Required,User name [userPrincipalName] Required,Block sign in (Yes/No) [accountEnabled] Required',
+    'Ann Lee,ann,No',
+    'Bob Ray,bob,Yes',
+  ].join('\n'),
   'Microsoft 365': 'Block credential,User\nFalse,ann\nTrue,bob\n',
   'Google Workspace': 'Email Address [Required],Status [READ ONLY]\nann,Active\nbob,Suspended\ncy,Archived\n',
   'two columns': 'user,suspended,archived\nann,,False\nbob,False,True\n',
