@@ -195,13 +195,21 @@ async function requireCertifiedKey(dir: string, name: string, csr: CertificateRe
   });
 }
 
+/** Says whose request it is, if it is not that of `name`. */
+export function describeOtherRequester(csr: CertificateRequest, name: string): string {
+  const found = subjectValues(csr, 'CN')
+    .map((each) => quoteValue(each))
+    .join(' and ');
+  return `${csr.where} is not a request of ${name}: ${found === '' ? 'it has no common name' : `it is for ${found}`}`;
+}
+
 /** Checks that a request was signed with the key of the user's certificate. */
 export async function verifyKeyPossession(dir: string, name: string, requestFile: string): Promise<void> {
   const csr = await readCsrFile(requestFile);
   const names = subjectValues(csr, 'CN');
   if (names.length !== 1 || names[0] !== name)
     throw invalidAnswerError(
-      `${csr.where} is not a request of ${name}`,
+      describeOtherRequester(csr, name),
       `ask the user to run quorate user request ${name} --key ${name}.key`,
     );
   const publicKey = await readCertifiedKey(dir, name);

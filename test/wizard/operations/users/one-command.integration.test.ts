@@ -37,7 +37,10 @@ for (const engine of bothEngines) {
     t.throws(() => statSync(cluster.at('users/cy/cy.password')));
 
     await runOk(`user request dee --out ${folder}`);
-    t.regex((await run(`user add eve --csr ${folder}/dee.csr --like ann`)).stderr, /is not a request of eve/);
+    t.regex(
+      (await run(`user add eve --csr ${folder}/dee.csr --like ann`)).stderr,
+      /is not a request of eve: it is for "dee"/,
+    );
     await runOk(`user add dee --csr ${folder}/dee.csr --like ann`);
     t.true(await isAllowed({ ...asUser(cluster, 'dee'), key: join(folder, 'dee.key') }, 'put', '/app/d', '1'));
 

@@ -33,7 +33,7 @@ test('user renew --request accepts only a CSR for the same user and key', async 
   const { serialNumber } = certificate();
   for (const [file, said] of [
     ['ann.csr', /has the key [0-9a-f ]{24}, but the certificate of ann has the key/],
-    ['bob.csr', /bob\.csr is not a request of ann/],
+    ['bob.csr', /bob\.csr is not a request of ann: it is for "bob"/],
     ['ann.key', /contains a private key, not a certificate request/],
   ] as const) {
     const refused = await cluster.run(['user', 'renew', 'ann', '--request', join(other, file)]);

@@ -5,7 +5,12 @@ import { type AccessOfUsers, describeRole } from '../../../../access/resulting.t
 import { openWorkspace } from '../../../../members/workspace.ts';
 import { observeUserAccess } from '../../../../operations/credentials/observe.ts';
 import { verifyAddedUsers } from '../../../../operations/users/add.ts';
-import { approveCsr as approveRequest, describeCsr, readCsrFile } from '../../../../operations/users/approve.ts';
+import {
+  approveCsr as approveRequest,
+  describeCsr,
+  describeOtherRequester,
+  readCsrFile,
+} from '../../../../operations/users/approve.ts';
 import type { UserGrants } from '../../../../operations/users/new-user.ts';
 import { rightsIn } from '../../../../operations/users/prefixes.ts';
 import { userNameRule } from '../../../../plan/rules.ts';
@@ -61,7 +66,7 @@ export async function approveFile(
   const names = subjectValues(csr, 'CN').filter((name) => userNameRule(name) === undefined);
   const other = given.names?.find((name) => !names.includes(name));
   if (other !== undefined)
-    throw usageError(`${given.file} is not a request of ${other}`, `ask for a new one: quorate user request ${other}`);
+    throw usageError(describeOtherRequester(csr, other), `ask for a new one: quorate user request ${other}`);
   for (const line of describeCsr(csr)) terminal.say(line);
   const present = await observeUserAccess(openWorkspace(context, plan), names);
   if (present !== undefined)
