@@ -13,7 +13,8 @@ import type { ValidationRule } from './rules.ts';
 /** An instant, a text of the plan or the history, or the store's Unix milliseconds. Undefined is permanent access. */
 export type Expiry = Temporal.Instant | string | number | undefined;
 
-const pattern = /^(\d{4}-\d\d-\d\d)(T\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
+/** YAML libraries such as PyYAML write a space instead of the T. */
+const pattern = /^(\d{4}-\d\d-\d\d)([T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:\d\d))?$/;
 
 /** The last day of 9999 ends a millisecond early, because the history's years have four digits. */
 const latestMs = Date.UTC(10_000, 0) - 1;
@@ -35,7 +36,7 @@ export function parseExpiry(until: string): Temporal.Instant | undefined {
   const [, day = '', time] = pattern.exec(until) ?? [];
   if (!isCalendarDay(day)) return undefined;
   // Plans may have 24:00, which Temporal refuses, but not 18:00:60, which it accepts.
-  const ms = Date.parse(until) + (time === undefined ? dayMs : 0);
+  const ms = Date.parse(until.replace(' ', 'T')) + (time === undefined ? dayMs : 0);
   return Number.isNaN(ms) ? undefined : Temporal.Instant.fromEpochMilliseconds(Math.min(ms, latestMs));
 }
 
@@ -92,7 +93,7 @@ function expiryHint(value: string): string {
   const [day] = /^\d{4}-\d\d-\d\d/.exec(value) ?? [];
   if (day !== undefined && !isCalendarDay(day)) return 'the calendar has no such day; write YEAR-MONTH-DAY';
   const examples = 'examples: 2030-01-31, 2030-01-31T18:00+01:00';
-  return /\d:\d\d/.test(value) ? `a time needs its zone; ${examples}` : examples;
+  return /\d:\d\d/.test(value) ? `a time needs its zone, as Z or +HH:MM; ${examples}` : examples;
 }
 
 export const expiryRule: ValidationRule<string> = (value) =>
