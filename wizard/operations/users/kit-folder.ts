@@ -111,14 +111,17 @@ export async function installKitKey(
   await replaceFile(environment, own, privateMode);
 }
 
+/** Matches up to the end of the line, or of a later one if a quoted path has a line break. */
+const restOfCommand = String.raw`(?:'[^']*'|\\.|[^'\\\n])*`;
+
 /** Changes the paths in a kit's settings to the files in this folder. */
-export function withPathsIn(folder: string, name: string, settings: string): string {
+export function withPathsIn(folder: string, name: string, settings: string, quote = quoteShell): string {
   const { ca, certificate, key } = pathsIn(folder, name);
   return Object.entries({ CACERT: ca, CERT: certificate, KEY: key }).reduce(
     (text, [variable, path]) =>
       text.replace(
-        new RegExp(`^export ETCDCTL_${variable}=.*$`, 'm'),
-        () => `export ETCDCTL_${variable}=${quoteShell(path)}`,
+        new RegExp(`^export ETCDCTL_${variable}=${restOfCommand}`, 'm'),
+        () => `export ETCDCTL_${variable}=${quote(path)}`,
       ),
     settings,
   );
