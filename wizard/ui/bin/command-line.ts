@@ -31,6 +31,7 @@ import { findStrayValue, optionValue } from '../cli/suggestions/line.ts';
 import { addEtcdFlags, addGlobalOptions, addSyntax, leadingWords, takeHostsFromSet } from '../cli/syntax.ts';
 import type { Terminal } from '../cli/terminal.ts';
 import { refuseUnusedCredentials } from '../cli/unused-credentials.ts';
+import { refuseUnusedOptions } from '../cli/unused-options.ts';
 import { loadCommand } from './loaders.ts';
 
 // Builds the commander parser from the command catalogue. Contains no command logic.
@@ -190,6 +191,7 @@ function addCommand(
     await withCaller({ program: cliInvocationName(), dir }, async () => {
       await checkFirstArgument(invocation, command, parser, isAlias);
       if (options.has('endpoints') && !command.findsEndpoints) refuseUnusedCredentials(parser.opts());
+      refuseUnusedOptions(command, all);
       finish(await runCommand(invocation, command, all, parser.processedArgs));
     });
   });

@@ -72,12 +72,22 @@ export async function adoptCommand(context: Context, given: Options<'adopt'>): P
     : { ...result, failure: new ClusterError(cause.code, cause.message, { cause, hint }) };
 }
 
+/** A second run updates only the members. The same options as in the first are accepted, so that it can be repeated. */
+function refuseOtherSettings({ name, external }: Options<'adopt'>, { cluster }: Plan): void {
+  const hint = 'omit it, or adopt the cluster into another folder with --dir';
+  if (name !== undefined && name !== cluster.name)
+    throw usageError(`--name has no effect: DIR already has the plan of ${cluster.name}`, hint);
+  if (external === true && cluster.run !== 'external')
+    throw usageError(`--external has no effect: DIR already has a plan, with run: ${cluster.run}`, hint);
+}
+
 async function adopt(context: Context, given: Options<'adopt'>, existing: Plan | undefined): Promise<CommandResult> {
   const { dir } = context;
   if (existing !== undefined && given.caKey !== undefined)
     throw usageError(`${dir} already has a plan`, [
       { command: ['cert', 'ca-import', given.cacert ?? 'CA-CERTIFICATE', given.caKey] },
     ]);
+  if (existing !== undefined) refuseOtherSettings(given, existing);
   if (existing !== undefined && given.user !== undefined && given.endpoints === undefined) {
     await replaceLogin(context, given, existing);
     return {};

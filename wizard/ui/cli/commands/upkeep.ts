@@ -120,7 +120,8 @@ async function upkeepOnHost(
 ): Promise<CommandResult> {
   const { terminal } = context;
   const settings = installation.upkeep;
-  if (settings === undefined || given.install || given.uninstall || given.status || given.json || given.identity)
+  const options = ['install', 'uninstall', 'status', 'ifDue', 'json', 'identity'] as const;
+  if (settings === undefined || options.some((name) => given[name] !== undefined))
     throw usageError(
       "on a member's host, upkeep takes no options: quorate deploy configures it from upkeep.onHosts",
       'quorate status shows its results',

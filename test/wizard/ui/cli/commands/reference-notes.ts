@@ -8,9 +8,10 @@ export const introduction = (withoutJson: readonly string[]): string => `# Comma
 In a clone, type \`npm start -- COMMAND\` for \`quorate COMMAND\`. \`--help\` on each command says the same as this page, and \`quorate help --all\` lists them.
 
 Some commands and options have aliases from etcdctl, kubectl, terraform and step, such as \`put\`, \`endpoint health\`, \`user delete\`, \`describe user\`, \`certificate inspect\`, \`apply -auto-approve\` and \`-o json\`.
+\`--rw\` stands for \`--readwrite\`, \`--expires\` for \`--until\` of \`user\`, \`-n\` and \`--tail\` for \`logs --lines\`, and \`--client-port\` and \`--nodes\` for \`--port\` and \`--members\` of \`init\`.
 The output and exit codes are Quorate's. In scripts, use the names on this page.
 
-A wrong command line changes nothing, and exits with 64. Its error names all its mistakes, and the corrected command if each has only one reading. For an option that is a field of the plan, it shows the \`--set\`. For \`destroy\`, \`stop\` and similar words, it says what to run for your cluster.
+A wrong command line changes nothing, and exits with 64. Its error names all its mistakes, and the corrected command if each has only one reading. For an option that is a field of the plan, it shows the \`--set\`. For \`destroy\`, \`stop\` and similar words, it says what to run for your cluster. An option that would have no effect, such as \`--new-key\` with \`cert renew --check\`, is refused in the same way.
 
 An argument that looks like a subcommand, as \`list\` does in \`invite list\`, needs a confirmation at a terminal, and \`--yes\` in a script. After an alias, it is refused.
 

@@ -44,7 +44,7 @@ export async function certVerifyCommand(context: Context, given: Options<'cert v
   const options = { dir, dirState, now: now() };
   const paths = given.paths ?? [];
   const live = given.live === true || given.endpoint !== undefined;
-  if (given.live === true && paths.length === 0) await requirePlanFile(context);
+  if (given.live === true) await requirePlanFile(context);
   const plan =
     paths.length > 0 || given.endpoint !== undefined ? await findPlan(context) : await readPlanOrStandalone(context);
   const skipped: SkippedCheck[] = [];

@@ -30,6 +30,7 @@ import { kitRenewalHints, sendKitsHint } from '../kit-notes.ts';
 import { readPlan, readWorkspace } from '../plan-file.ts';
 import { printRecovery, sayRestoredState } from '../recovery-review.ts';
 import { withClient } from '../store-connection.ts';
+import { refuseUnusedRelease } from '../unused-release.ts';
 import {
   chooseAddress,
   type NamedAddress,
@@ -81,6 +82,7 @@ async function readNewMembers(
 export async function addMemberCommand(context: Context, given: Options<'member add'>): Promise<CommandResult> {
   const { terminal } = context;
   const before = await readPlan(context);
+  refuseUnusedRelease(before, given);
   const listed = parseMemberList(before, given.names);
   const members = await readNewMembers(context, before, listed);
   const states: { readonly name: string; readonly state: Addition['outcome'] }[] = [];
@@ -233,6 +235,7 @@ export async function replaceMemberCommand(context: Context, typed: Options<'mem
   const given = { ...typed, ...parseMemberArguments(typed) };
   const name = given.name;
   const plan = await readPlan(context);
+  refuseUnusedRelease(plan, given);
   const member = await readReplacement(context, plan, name, given.address);
   refuseUsedAddress(member, plan.members);
   const question = `Replace ${name} by an empty member? Its data is moved aside, and its certificates are revoked.`;

@@ -43,6 +43,8 @@ export async function joinCommand(context: Context, given: Options<'join'>): Pro
   const target = parseLink(given.link);
   if ((given.tokenEnv ?? given.tokenFd) !== undefined) return joinWithToken(context, given, target);
 
+  if (!('id' in target) && (given.codeEnv ?? given.codeFd) !== undefined)
+    throw usageError("a code requires an invitation link, not the portal's address", 'for single sign-on, omit it');
   const isGuided = isRunByPerson(context, given);
   await warnOfMissingTools(terminal);
   const offer = await openInvitation(context, given, target);

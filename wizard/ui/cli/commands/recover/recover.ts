@@ -32,6 +32,7 @@ import { printNewEndpoints, warnOfTimerObstacles } from '../member/members.ts';
 import { refuseOnHost } from '../on-host.ts';
 import { readPlan, readWorkspace } from '../plan-file.ts';
 import { printRecovery, sayRestoredState, suggestUndo, warnOfStaleTokens } from '../recovery-review.ts';
+import { refuseUnusedRelease } from '../unused-release.ts';
 import { withNewIdentity } from './new-identity.ts';
 import { acceptOrigin } from './origin.ts';
 import { readReplacements } from './replacements.ts';
@@ -43,6 +44,7 @@ export async function recoverCommand(session: Context, given: Options<'recover'>
   await refuseOnHost(session);
   const context = given.backup === undefined ? session : await withNewIdentity(session);
   const plan = await readPlan(context);
+  refuseUnusedRelease(plan, given);
   if (
     (given.backup ?? given.replace ?? given.drop) !== undefined &&
     (await runtimeFor(plan).driver.manager(dirState)) === 'user'

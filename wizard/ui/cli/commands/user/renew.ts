@@ -23,13 +23,7 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   const { terminal, dir, dirState } = context;
   const folder = resolve(given.name);
   const portal = await readKitPortal(folder);
-  if (portal !== undefined) {
-    const target = given.portal === undefined ? portal : parsePortalAddress(given.portal);
-    if (target === undefined) throw usageError('--portal is not the address of a portal', 'it begins with https://');
-    if (given.reload !== undefined) await saveReloadCommand(folder, given.reload);
-    await (given.watch === true ? keepRenewed : renewOnce)(context, folder, target);
-    return exitCodes.done;
-  }
+  if (portal !== undefined) return renewPortalKit(context, given, folder, portal);
   if ((given.watch ?? given.reload ?? given.portal) !== undefined)
     throw usageError(
       `${folder} is not a client kit from a portal`,
@@ -61,6 +55,21 @@ export async function userRenewCommand(context: Context, given: Options<'user re
   terminal.next(
     `send ${terminal.path(join(dir, renewed))} to the user; ${hasNewKey ? 'it has a new key' : 'the key stays the same'}`,
   );
+  return exitCodes.done;
+}
+
+async function renewPortalKit(
+  context: Context,
+  given: Options<'user renew'>,
+  folder: string,
+  portal: PortalAddress,
+): Promise<ExitCode> {
+  if ((given.days ?? given.request) !== undefined)
+    throw usageError('--days and --request have no effect on a kit from a portal', 'omit them');
+  const target = given.portal === undefined ? portal : parsePortalAddress(given.portal);
+  if (target === undefined) throw usageError('--portal is not the address of a portal', 'it begins with https://');
+  if (given.reload !== undefined) await saveReloadCommand(folder, given.reload);
+  await (given.watch === true ? keepRenewed : renewOnce)(context, folder, target);
   return exitCodes.done;
 }
 
