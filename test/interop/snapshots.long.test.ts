@@ -103,7 +103,7 @@ etcd.serial(
     const { clusterId } = await ours.as('root', async (client) => (await client.range(everything)).header);
     const refused = await ours.quorate('snapshot', 'restore', file('ours.db'));
     t.is(refused.code, 64);
-    t.regex(refused.stderr, /cannot restore into .*m1: it is not empty\nhint: add --yes to replace the data\n/);
+    t.regex(refused.stderr, /a restore discards all that was written .*\nhint: --yes confirms it/);
     await fill(ours, 'later, and not in the snapshot');
     await replaceBy(t, ours, file('ours.db'));
     t.deepEqual(await kept(ours), before);

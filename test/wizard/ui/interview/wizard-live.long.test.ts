@@ -154,7 +154,7 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   answer(pane, backup);
   await pane.shows(/Run it\?/);
   pane.press('Enter');
-  await pane.shows(/Later writes are lost/);
+  await pane.shows(/a restore discards all that was written.*Return \S+ to /s);
   answer(pane, 'y');
   await pane.shows(/is healthy, and accepts writes/, 60_000);
   await pane.shows(ended);

@@ -9,6 +9,7 @@ import type { Workspace } from '../../../../members/workspace.ts';
 import { plainName } from '../../../../operations/recovery/backup-contents.ts';
 import { backupName } from '../../../../operations/recovery/backup-locations.ts';
 import {
+  describeRestoreLoss,
   replacementTargets,
   restoreCluster,
   type StepAfterRestore,
@@ -44,6 +45,7 @@ import {
   suggestUndo,
   warnOfStaleTokens,
 } from '../recovery-review.ts';
+import { refuseUnusedRelease } from '../unused-release.ts';
 import { restorePrefix } from './restore-prefix.ts';
 
 export async function snapshotRestoreCommand(
@@ -115,6 +117,7 @@ async function restorePlannedMembers(
   const context = await withNewIdentity(session);
   const { terminal } = context;
   const workspace = await readWorkspace(context);
+  refuseUnusedRelease(workspace.plan, given);
   const { engine } = workspace.plan.cluster;
   if ((engineOf(given) ?? engine) !== engine)
     throw usageError(`the plan says engine: ${engine}`, 'omit --engine, or change the engine in the plan');
@@ -196,9 +199,8 @@ async function replaceData(
     async review(recovery) {
       const print = isOnlyRestore(recovery) ? printRestore : printRecovery;
       print(terminal, recovery, given.yes === true);
-      const question = isOnlyRestore(recovery)
-        ? `Return ${plan.cluster.name} to ${snapshot}? Later writes are lost.`
-        : 'Take these steps?';
+      if (isOnlyRestore(recovery) && given.yes !== true) terminal.warn(describeRestoreLoss(plan));
+      const question = isOnlyRestore(recovery) ? `Return ${plan.cluster.name} to ${snapshot}?` : 'Take these steps?';
       await requireConfirmation(context, given, question, 'these steps were not taken');
     },
   });
