@@ -158,6 +158,22 @@ serial('snapshot list has the file that snapshot save wrote by default', async (
   }
 });
 
+serial('snapshot list has named files once, and keeps those that undo a restore apart', async (t) => {
+  const { attempt, cluster, run } = await setUp(t);
+  const [kept, deleted] = [cluster.at('kept.db'), join(temporaryFolder(t), 'deleted.db')];
+  for (const file of [kept, kept, deleted]) await run(`snapshot save ${file} --force`);
+  t.like(JSON.parse((await run('snapshot list --json')).stdout).backups, [{ name: deleted }, { name: kept }]);
+  rmSync(deleted);
+  const refused = await cluster.run(['snapshot', 'restore', kept]);
+  t.is(refused.code, 64);
+  t.regex(refused.stderr, /^error: a restore discards all that was written to demo after the snapshot.*\nhint: --yes/);
+  const { previousSnapshot } = JSON.parse((await run(`snapshot restore ${kept} --json`)).stdout);
+  const { backups, previousSnapshots } = JSON.parse((await run('snapshot list --json')).stdout);
+  t.like([backups, previousSnapshots], [[{ name: kept }], [{ name: previousSnapshot }]]);
+  t.not(backups[1]?.name, kept);
+  t.regex((await attempt('snapshot list')).stdout, /retired\/replaced-\S+\.db \(before a restore\)/);
+});
+
 serial('becoming an administrator is one difference', async (t) => {
   const { run } = await setUp(t);
   for (const [verb, change] of [

@@ -4,9 +4,10 @@ import { realpath, rename, rm, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { ClusterError } from '#cluster';
 import { readSnapshotRange } from '#cluster/snapshots';
-import { ensureFolder, pathExists } from '#pki';
+import { ensureFolder, listSubfolders, pathExists } from '#pki';
 import { isForeignAuthority, readClusterAuthorities } from '../../dir/cluster-authorities.ts';
 import { runFolder } from '../../dir/layout.ts';
+import { listNamedSnapshots } from '../../dir/named-snapshots.ts';
 import { type Backup, backupFolder, listBackupsIn, savedSnapshotsFolder } from '../../members/client/backup-files.ts';
 import { backupStampKey, parseBackupStamp } from '../../members/client/backup-stamp.ts';
 import { snapshotTime } from '../../members/client/snapshot-save.ts';
@@ -22,7 +23,9 @@ export interface ListedBackup {
   readonly path: string;
   /** The member whose host has the backup. Absent for a backup on this machine. */
   readonly member?: string;
-  /** When the backup was saved according to its file name, in Unix milliseconds. */
+  /** What `locateBackup` finds it by: the name of its file if that is enough, and otherwise its path. */
+  readonly name: string;
+  /** When the backup was saved, in Unix milliseconds. */
   readonly savedAt: number;
   readonly bytes: number;
   readonly revision?: number | undefined;
@@ -60,6 +63,7 @@ export async function listHostBackups(workspace: Workspace): Promise<HostBackups
       ...file,
       member,
       path: `${member}:${name}`,
+      name: `${member}:${name}`,
       isForeign: isForeignAuthority(own, authority),
     })),
   );
@@ -71,20 +75,37 @@ export async function listHostBackups(workspace: Workspace): Promise<HostBackups
   };
 }
 
-/** Lists the plan's backup folder, that of `snapshot save`, and the working folder. */
-async function listLocalBackups({ plan, dir }: Workspace): Promise<readonly Backup[]> {
+type LocalBackup = Backup & Pick<ListedBackup, 'name'>;
+
+const byPath = (backup: Backup): LocalBackup => ({ ...backup, name: backup.path });
+
+/** Lists the plan's backup folder, that of `snapshot save`, the working folder, and the files that the user named. */
+export async function listLocalBackups({ plan, dir }: Workspace): Promise<readonly LocalBackup[]> {
   const own = [backupFolder(plan, dir), savedSnapshotsFolder(dir)];
-  const real = await Promise.all(own.map((folder) => realpath(folder).catch(() => folder)));
-  const folders = real.includes(process.cwd()) ? own : [...own, process.cwd()];
-  return (await Promise.all(folders.map((each) => listBackupsIn(each, plan.cluster.name)))).flat();
+  const toReal = (path: string): Promise<string> => realpath(path).catch(() => path);
+  const folders = (await Promise.all(own.map(toReal))).includes(process.cwd()) ? own : [...own, process.cwd()];
+  const found = (await Promise.all(folders.map((each) => listBackupsIn(each, plan.cluster.name)))).flat();
+  const listed = found.map((backup): LocalBackup => ({ ...backup, name: basename(backup.path) }));
+  const known = await Promise.all(found.map(({ path }) => toReal(path)));
+  for (const named of await listNamedSnapshots(dir))
+    if (!known.includes(await toReal(named.path))) listed.push(byPath(named));
+  return listed;
 }
 
-/** Reads and verifies each backup on this machine. */
-export async function describeLocalBackups(workspace: Workspace): Promise<ListedBackup[]> {
+/** Lists the snapshots of the data that restores have replaced. */
+export async function listUndoSnapshots({ plan, dir }: Workspace): Promise<readonly LocalBackup[]> {
+  const retired = join(dir, 'retired');
+  const folders = (await listSubfolders(retired)).filter((name) => name.startsWith('replaced-'));
+  const found = await Promise.all(folders.map((name) => listBackupsIn(join(retired, name), plan.cluster.name)));
+  return found.flat().map(byPath);
+}
+
+/** Reads and verifies backups on this machine. */
+export async function describeBackups(workspace: Workspace, backups: readonly LocalBackup[]): Promise<ListedBackup[]> {
   const { plan, dirState, signal, report } = workspace;
   const described: ListedBackup[] = [];
   const stampKey = backupStampKey(plan.cluster.name);
-  for (const backup of await listLocalBackups(workspace)) {
+  for (const backup of backups) {
     if (Number.isNaN(backup.savedAt)) continue;
     report.progress(`reading ${basename(backup.path)}`);
     const bytes = (await stat(backup.path).catch(() => undefined))?.size ?? 0;

@@ -20,7 +20,7 @@ export const snapshotCommands = {
     },
   }),
   'snapshot list': defineCommand({
-    summary: "list the backups in the backup folder, in this folder and on the members' hosts",
+    summary: "list the backups here and on the members' hosts, your saved snapshots, and those that undo a restore",
     options: jsonOption,
     examples: {
       'quorate snapshot list': 'exit code 1 if a host could not be asked',

@@ -2,6 +2,7 @@ import { join, resolve } from 'node:path';
 import type { EtcdClient } from '#cluster';
 import { type SnapshotStatus, snapshotStatus as statusOf } from '#cluster/snapshots';
 import { ensureFolder } from '#pki';
+import { recordNamedSnapshot } from '../../../../dir/named-snapshots.ts';
 import { recordSavedSnapshot } from '../../../../dir/saved-snapshots.ts';
 import { keepOutOfGit, refuseGitPaths } from '../../../../dir/secret-outputs.ts';
 import { savedSnapshotsFolder } from '../../../../members/client/backup-files.ts';
@@ -37,6 +38,7 @@ export async function snapshotSaveCommand(context: Context, given: Options<'snap
       : await withClient(context, given, (client) => saveRunning(context, client, given.endpoint, target));
   // A backup must not fail on a read-only DIR. Without the entry, a restore only trusts the snapshot's users less.
   if (dir !== undefined) await recordSavedSnapshot(dir, target.path).catch(() => {});
+  if (dir !== undefined && given.file !== undefined) await recordNamedSnapshot(dir, path, now()).catch(() => {});
   const { revision, keys, size } = status;
   terminal.detail(`it has revision ${revision}, and is from ${endpoint}`);
   return {
