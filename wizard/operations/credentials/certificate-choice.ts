@@ -13,7 +13,7 @@ import { withDirLedgers } from '../../dir/authority.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { kitFiles, memberFiles, memberFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import { usersOf } from '../../plan/plan.ts';
+import { rootUserAndRole, usersOf } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { describeMemberCertificate, findMemberCertificates } from '../adopt/presented.ts';
@@ -140,11 +140,14 @@ export async function describeReplacements(
     entries.some(({ subject, profile }) => subject === name && (profile === 'server' || profile === 'peer')),
   );
   return [
-    ...users.map(({ name, key }) =>
-      key === 'elsewhere'
-        ? `to get a new certificate, ${name} has to send a new request: quorate user request ${name}`
-        : `to issue a new certificate to ${name}: ${command('cert renew', name, '--new-key')}`,
-    ),
+    ...users.map(({ name, key }) => {
+      if (key === 'elsewhere')
+        return `to get a new certificate, ${name} has to send a new request: quorate user request ${name}`;
+      // `user reset` signs in as root.
+      return name === rootUserAndRole
+        ? `to issue a new certificate to ${name}: ${command('cert renew', name, '--new-key')}`
+        : `to replace the kit of ${name}, and any password in it: ${command('user reset', name)}`;
+    }),
     ...members.map(
       ({ name }) =>
         `the other members reject ${name} until it has a new certificate: ${command('cert renew', name, '--new-key')}`,

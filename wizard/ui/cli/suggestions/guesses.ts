@@ -6,8 +6,6 @@ import type { NextStep } from '../../../util/errors/hints.ts';
 import { findClosestMatch } from '../../../util/nearest.ts';
 import { fieldsByOption, groupOf, type Spelling, spellings } from '../catalogue/aliases.ts';
 import { commands } from '../catalogue/catalogue.ts';
-import type { CliCommand } from '../command.ts';
-import { step } from './situation.ts';
 
 const destructiveWords =
   /^(?:remove|delete|rm|revoke|replace|restore|recover|reject|rotate-ca|del|down|compact(?:ion)?|drop|data|prune|force|uninstall|withdraw|backup|new-cluster|finish)\b/;
@@ -44,22 +42,13 @@ export function guessCommands([first = '', second = '']: readonly string[]): rea
   return [...new Map(found.map((guess) => [guess.command, guess])).values()];
 }
 
-const maxMentions = 3;
-
-/** Lists the commands of a group or of Quorate, and the help of a few whose name or summary has the typed word. */
-export function listCommands(group: string | undefined, word: string): NextStep[] {
+/** Lists the commands of a group, or of Quorate. */
+export function listCommands(group: string | undefined): NextStep {
   const start = group === undefined ? '' : `${group} `;
   const names = commands.flatMap(({ name }) =>
     name.startsWith(start) ? name.slice(start.length).replace(/ .*/, '') : [],
   );
-  const all = {
-    text: `the commands${group === undefined ? '' : ` of ${group}`} are ${[...new Set(names)].join(', ')}`,
-  };
-  const mentions = ({ name, summary }: CliCommand): boolean =>
-    `${name} ${summary}`.toLowerCase().split(/\W+/).includes(word) &&
-    name.split(' ').every((part) => part === word || !destructiveWords.test(part));
-  const found = commands.filter(mentions).map(({ name, summary }) => step(`to ${summary}`, name, '--help'));
-  return found.length > maxMentions ? [all] : [all, ...found];
+  return { text: `the commands${group === undefined ? '' : ` of ${group}`} are ${[...new Set(names)].join(', ')}` };
 }
 
 /** Finds the field of the plan that an option names, such as `pki.certDays` for `--cert-days`. */

@@ -8,6 +8,7 @@ import { kubectlCommand } from '../../../members/runtime/kubectl/kubectl.ts';
 import { urlHost } from '../../../plan/address.ts';
 import { nextMemberName, type Plan } from '../../../plan/plan.ts';
 import type { NextStep } from '../../../util/errors/hints.ts';
+import { formatNames, quoteValue } from '../../../util/format.ts';
 import { type Advice, editPlanStep, type Situation, step } from './situation.ts';
 
 /**
@@ -28,6 +29,16 @@ const forOwnMembers =
 const namedMembers = ({ operands }: Situation, { members }: Plan): readonly string[] =>
   members.map(({ name }) => name).filter((name) => operands.includes(name));
 
+/** Wraps advice for all or the named members, so that another word is never taken to mean all of them. */
+const forNamedMembers = (advise: Parameters<typeof forOwnMembers>[0]): Advice =>
+  forOwnMembers((situation, plan) => {
+    const names = plan.members.map(({ name }) => name);
+    const known = [...names, plan.cluster.name, 'cluster', 'all', 'etcd'];
+    const other = situation.operands.find((word) => !known.includes(word));
+    if (other === undefined) return advise(situation, plan);
+    return [{ text: `${quoteValue(other)} is no member; the members are ${formatNames(names)}` }];
+  });
+
 const manifestMoves = {
   start: "put the member's manifest into /etc/kubernetes/manifests",
   stop: "move the member's manifest out of /etc/kubernetes/manifests",
@@ -46,23 +57,27 @@ function manually(action: keyof typeof manifestMoves, situation: Situation, plan
   return { text: `${where}: ${how}` };
 }
 
-export const start = forOwnMembers((situation, plan) => {
+export const start = forNamedMembers((situation, plan) => {
   if (situation.cluster.mode !== 'local') return [manually('start', situation, plan)];
   const named = namedMembers(situation, plan);
   if (named.length === 0) return [step('to start every member that is not running', 'up --detach')];
   return [step(`to start only ${named.join(', ')}`, 'up --detach', ...named)];
 });
 
-export const stop = forOwnMembers((situation, plan) => {
+export const stop = forNamedMembers((situation, plan) => {
   if (situation.cluster.mode !== 'local') return [manually('stop', situation, plan)];
   const named = namedMembers(situation, plan);
   if (named.length === 0) return [step('to stop all members, which keep their data', 'down')];
   return [step(`to stop only ${named.join(', ')}`, 'down', ...named)];
 });
 
-export const destroy = forOwnMembers((situation, plan) => {
-  const { cluster, dir, operands, value } = situation;
-  const target = value('-target', '--target') ?? operands.find((word) => word !== plan.cluster.name);
+export const reboot = forNamedMembers((situation, plan) => [
+  step('to restart the members, but not their hosts', 'restart', ...namedMembers(situation, plan)),
+]);
+
+export const destroy = forNamedMembers((situation, plan) => {
+  const { cluster, dir, value } = situation;
+  const target = value('-target', '--target') ?? namedMembers(situation, plan)[0];
   if (target !== undefined) return [step('to remove one member from the cluster', 'member remove', target)];
   if (cluster.mode === 'deployed')
     return [step('to uninstall the members; it asks before it deletes their data', 'deploy --remove')];
@@ -104,14 +119,14 @@ export const addMember = forOwnMembers(({ operands, value }) => {
 
 export const resize = forOwnMembers(({ cluster, value }, plan) => {
   const { members } = plan;
-  if (Number(value('--members')) < members.length)
+  if (Number(value('--members', '--nodes')) < members.length)
     return [step('remove one member at a time', 'member remove', members.at(-1)?.name ?? 'NAME')];
   const address = cluster.mode === 'local' ? [] : ['HOST'];
   return [step('add one member at a time', 'member add', nextMemberName(plan), ...address)];
 });
 
 export const movePorts = forOwnMembers(({ cluster, value }, { members }) => {
-  const port = Number(value('--port') ?? members[0]?.clientPort);
+  const port = Number(value('--port', '--client-port') ?? members[0]?.clientPort);
   const text = 'to move the members to that port';
   if (cluster.mode === 'local') return [step(text, 'apply --listen', `${urlHost(members[0]?.host ?? '')}:${port}`)];
   return [step(text, 'apply --set', `members[*].clientPort=${port}`, '--set', `members[*].peerPort=${port + 1}`)];

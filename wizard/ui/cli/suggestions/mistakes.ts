@@ -50,11 +50,14 @@ async function readCommand(attempt: Attempt): Promise<{ spelling?: Spelling; mis
   const unknown = (count: number): string => `there is no command ${JSON.stringify(words.slice(0, count).join(' '))}`;
   const pair = `${group ?? first} ${second}`;
   const what = unknown((group ?? groupOf(second) ?? adviceTable.get(pair)) === undefined ? 1 : 2);
-  const advice = await advise(attempt, [pair, `${first}`]);
+  // A group as the second word, as in `revoke cert ann`, is a part of the command, and no argument for a single word.
+  const isSwapped = groupOf(second) !== undefined;
+  const keys = isSwapped ? [pair, `${groupOf(second)} ${first}`] : [pair, `${first}`];
+  const advice = await advise(attempt, keys);
   if (advice.length > 0) return { mistake: { what, steps: advice } };
   const guesses = guessCommands(words);
   const [guess] = guesses;
-  if (guess === undefined) return { mistake: { what, steps: listCommands(group, (group && second) ?? first ?? '') } };
+  if (guess === undefined) return { mistake: { what, steps: [listCommands(group ?? groupOf(second))] } };
   const steps = didYouMeanOneOf(guesses.map(({ command }) => `quorate ${command.name}`));
   const mistake = { what: unknown(guess.words.length), steps, isCorrected: guesses.length === 1 };
   return mistake.isCorrected ? { spelling: guess, mistake } : { mistake };

@@ -32,7 +32,7 @@ async function folderIn(t: ExecutionContext, mode: Mode, engine = 'etcd'): Promi
 
 const destructiveCommand = /remove|revoke|replace|restore|rotate-ca|kv del|compact|--prune|--data|recover$/;
 const destructiveWish =
-  /apply --(ca-cert|ca-key|members)|destroy|teardown|uninstall|undeploy|purge|--volumes|delete|^del$|\brm\b|remove|revoke|user (disable|lock)|init --(from-snapshot|snapshot|restore)|ca rotate|rotate-ca/;
+  /apply --(ca-cert|ca-key|members|nodes)|destroy|teardown|uninstall|undeploy|purge|--volumes|delete|^del$|\brm\b|remove|revoke|user (disable|lock|block|suspend)|backup restore|init --(from-snapshot|snapshot|restore)|ca rotate|rotate ca|rotate-ca/;
 
 function checkSuggestedCommand(t: ExecutionContext, mode: Mode, typed: string, words: readonly string[]): void {
   const line = words.join(' ');
@@ -102,10 +102,22 @@ const answers: readonly (readonly [Mode, typed: string, hints: RegExp])[] = [
   ['local', 'get users', /quorate user list --dir DIR\n.*quorate kv get users --dir DIR$/],
   ['local', 'get members --endpoints=https://a:1', /quorate member list --endpoints https:\/\/a:1 /],
   ['local', 'start', /: quorate up --detach --dir DIR$/],
-  ['local', 'cert renew bea --revoke-old', /cert revoke bea .*\n.*cert renew --new-key bea /],
+  ['local', 'cert renew bea --revoke-old', /^to replace a lost or leaked kit: quorate user reset bea --dir DIR$/],
   ['local', 'apply --dry-run', /: quorate plan --dir DIR$/],
   ['none', 'matrix', /^did you mean: quorate access matrix /],
-  ['none', 'kubernetes', /\nto .*: quorate kubeadm --help/],
+  ['none', 'kubernetes', /^to add a user .*: quorate kubeadm --dir DIR$/],
+  ['local', 'backup delete', /^the commands of snapshot are .*$/],
+  ['local', 'stop m9', /^"m9" is no member; the members are m1$/],
+  ['deployed', 'destroy bea', /^"bea" is no member/],
+  ['local', 'revoke cert bea', /^did you mean: quorate cert revoke bea /],
+  ['local', 'rotate ca', /: quorate cert rotate-ca --dir DIR$/],
+  ['local', 'user rotate root', /^[^\n]*: quorate cert renew --new-key root --dir DIR$/],
+  ['local', 'cert revoke 41:BC --reissue', /user reset USER .*\n.*cert renew --new-key NAME /],
+  ['local', 'user remove bea --revoke', /^quorate user remove --help lists/],
+  ['local', 'user enable bea', /^the commands of user are .*$/],
+  ['local', 'access check bea /a', /^the commands of access are .*$/],
+  ['local', 'role get notes', /^the commands of role are .*$/],
+  ['local', 'auth can-i get /a', /^the commands are .*$/],
   ['local', 'user add ann', /^add --role ROLE, with one of notes, root;/],
   ['local', 'deploy --remove', /^stop the members: quorate down --dir DIR; then delete the folder DIR;/],
   ['none', 'deploy --version 3.6.1', /--etcd VERSION$/],
@@ -126,6 +138,63 @@ for (const [mode, typed, expected] of answers)
     const hints = stderr.slice(stderr.indexOf('error:')).match(/(?<=^hint: ).*/gm) ?? [];
     t.regex(hints.join('\n').replaceAll(dir, 'DIR'), expected);
   });
+
+const lostLaptop = [
+  'user rotate bea',
+  'user rekey bea',
+  'user reissue bea',
+  'user replace bea',
+  'user lost bea',
+  'user disable bea',
+  'user renew bea --new-key',
+  'user revoke bea',
+  'user revoke bea --cert',
+  'cert rotate bea',
+  'cert reset bea',
+  'cert revoke bea --reissue',
+  'kit revoke bea',
+  'device lost bea',
+  'rotate user bea',
+  'revoke bea',
+  'reset bea',
+];
+
+test('every guess for a lost laptop leads to user reset', async (t) => {
+  const dir = await folderIn(t, 'local');
+  for (const typed of lostLaptop)
+    t.regex((await runHere([...typed.split(' '), '--dir', dir])).stderr, /^hint: .*: quorate user reset bea /m, typed);
+});
+
+const unusedOptions = {
+  'status --html a.html --json': '--json has no effect with --html',
+  'access matrix --html a.html -o json': '--json has no effect with --html',
+  'deploy --data': '--data has no effect without --remove',
+  'deploy --remove --script out': '--script has no effect with --remove',
+  'deploy --script out --restart': '--restart has no effect with --script',
+  'cert show ca --pem --json': '--pem has no effect with --json',
+  'cert renew --check --new-key --days 9': '--days has no effect with --check; --new-key has no effect with --check',
+  'cert rotate-ca --status --finish': '--finish has no effect with --status',
+  'cert verify --ca ca.crt': '--ca has no effect without paths or --endpoint or --live',
+  'cert verify a.crt --cert b.crt --key b.key': '--cert has no effect without --endpoint or --live',
+  'cert verify --live --key b.key': '--key has no effect without paths or --cert',
+  'invite bea --withdraw --for 2h': '--for has no effect with --withdraw',
+  'portal --prepare --folder copy': '--folder has no effect with --prepare',
+  'join LINK --token-env TOKEN --device laptop': '--device has no effect with --token-env',
+  'kv get a --keys-only --print-value-only': '--print-value-only has no effect with --keys-only',
+  'snapshot restore a.db --name m1': '--name has no effect without --data-dir',
+  'recover --node 26.0.0': '--node has no effect: it is for members that Quorate installs over SSH',
+  'member add m2 --etcd 3.6.18': '--etcd has no effect: it is for members that Quorate installs over SSH',
+  'adopt --name other': '--name has no effect: DIR already has the plan of demo',
+  'adopt --external': '--external has no effect: DIR already has a plan, with run: local',
+};
+
+test('an option that would have no effect is refused', async (t) => {
+  const dir = await folderIn(t, 'local', 'included');
+  for (const [typed, error] of Object.entries(unusedOptions)) {
+    const { code, stderr } = await runHere([...typed.split(' '), '--dir', dir]);
+    t.deepEqual([code, /^error: (.*)/m.exec(stderr)?.[1]], [64, error], typed);
+  }
+});
 
 test('apply takes each option of init, or says what works instead', async (t) => {
   const dir = await folderIn(t, 'local');

@@ -70,7 +70,7 @@ function chooseDevice(devices: readonly Device[], { device: wanted, user }: Opti
   const [found, ...more] = active.length > 0 ? active : matching.slice(0, 1);
   if (found === undefined)
     throw new WizardError('no-such-certificate', `there is no device ${quoteValue(wanted)}`, {
-      hint: `${command('device list')} shows them`,
+      hint: `${command('device list')} shows them; to replace a kit that is not from the portal: ${command('user reset', user ?? wanted)}`,
     });
   if (more.length > 0)
     throw usageError(

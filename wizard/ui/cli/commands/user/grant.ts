@@ -27,10 +27,11 @@ function parseRequest(context: Context, given: Options<'user grant' | 'user revo
   const { name: user, roles = [] } = given;
   const permissions = parsePrefixOptions(context, given);
   if (permissions.length + roles.length > 0) return { user, roles, permissions };
-  throw usageError(
-    `name a role or a prefix to ${verb}`,
-    `add ROLE, --read PREFIX, --write PREFIX or --readwrite PREFIX; ${command('user show', user)} lists the present ones`,
-  );
+  const options = 'add ROLE, --read PREFIX, --write PREFIX or --readwrite PREFIX';
+  throw usageError(`name a role or a prefix to ${verb}`, [
+    { text: `${options}; ${command('user show', user)} lists the present ones` },
+    ...(verb === 'revoke' ? [{ text: 'to replace a lost or leaked kit', command: ['user', 'reset', user] }] : []),
+  ]);
 }
 
 const grantJson = ({ user }: GrantRequest, { after, until, difference, verifications }: GrantResult): object => ({
