@@ -68,10 +68,12 @@ export async function findUnenforcedDates(site: Site): Promise<readonly Unenforc
 }
 
 export const enforcerSteps = ({ cluster }: Plan): readonly NextStep[] => [
-  {
-    text: cluster.run === 'systemd' ? 'set upkeep.onHosts in the plan, or set up the portal' : 'set up the portal',
-    command: ['portal', '--detach'],
-  },
+  cluster.run === 'systemd'
+    ? {
+        text: 'set upkeep.onHosts in the plan, or add a portal for the next apply',
+        command: ['portal', '--prepare'],
+      }
+    : { text: 'set up the portal', command: ['portal', '--detach'] },
 ];
 
 /** Returns a test for the dates that are in effect already. */

@@ -1,4 +1,4 @@
-import { noEdit } from '../../../../dir/plan-draft.ts';
+import { noEdit, previewPlanEdit } from '../../../../dir/plan-draft.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
 import type { Plan } from '../../../../plan/plan.ts';
 import { addPortal, portalEdit } from '../../../../portal/placement.ts';
@@ -6,6 +6,11 @@ import { type ExitCode, exitCodes } from '../../../../util/errors/errors.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
 import { withSteps } from '../inner-steps.ts';
+
+/** The portal's settings as `addPortalGuarded` would leave them. */
+export async function previewPortal(context: Context, { host }: Options<'portal'>): Promise<Plan['portal']> {
+  return (await previewPlanEdit(context, await portalEdit(await reopenWorkspace(context), { host }))).portal;
+}
 
 /**
  * Writes the portal's files, and returns the plan. Adding the portal or changing its host edits the plan, so an

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { journalFolderIn } from '../../../../access/records/journal.ts';
 import { portalFolder } from '../../../../dir/layout.ts';
@@ -56,9 +57,15 @@ async function prepare(context: Context, given: Options<'portal'>): Promise<{ pl
 async function detach(context: Context, given: Options<'portal'>): Promise<void> {
   if (given.prepare === true || given.folder !== undefined)
     throw usageError('--detach excludes --prepare and --folder');
+  await (await import('../plan-file.ts')).requirePlanFile(context);
+  const { member } = (await (await import('./add.ts')).previewPortal(context, given)) ?? {};
+  if (member !== undefined)
+    throw usageError(
+      `the portal runs on the host of ${member}`,
+      `${command('portal --prepare')} writes its files, and ${command('deploy')} starts it`,
+    );
   const { plan } = await prepare(context, given);
-  if (plan.portal === undefined || plan.portal.member !== undefined)
-    throw usageError(`the portal runs on the host of ${plan.portal?.member}`, `${command('deploy')} starts it`);
+  assert(plan.portal);
   const { openWorkspace } = await import('../../../../members/workspace.ts');
   const { startPortal } = await import('../../../../operations/portal/start.ts');
   await startPortal(openWorkspace(context, plan), plan.portal);
