@@ -1,10 +1,7 @@
-// The installers that were written into DIR.
+// The installers that were written.
 
-import { join } from 'node:path';
 import * as z from 'zod';
-import { pathExists } from '#pki';
 import type { DirState } from './dir-state.ts';
-import { memberFolder } from './layout.ts';
 import { StateSection } from './state.ts';
 
 const optionalText = z.string().optional();
@@ -16,13 +13,12 @@ const recordSchema = z.object({
   release: z.object({ etcd: optionalText, program: optionalText, node: optionalText, architecture: optionalText }),
 });
 
-/** The records, by the installer's path relative to DIR. */
+/** Those in DIR, by the installer's path relative to DIR. */
 export const installersSection = new StateSection('installers', z.record(z.string(), recordSchema));
 
-/** Whether DIR still has the installer of a member that has not been removed. */
-export async function hasInstallers(dirState: DirState): Promise<boolean> {
-  const exists = (path: string): Promise<boolean> => pathExists(join(dirState.dir, path));
-  for (const [path, { member }] of Object.entries((await installersSection.read(dirState)) ?? {}))
-    if ((await exists(path)) && (await exists(memberFolder(member)))) return true;
-  return false;
-}
+/** Set once an installer was written, to any folder. */
+export const packagedSection = new StateSection('packaged', z.literal(true));
+
+/** Whether installers may have been run. Users delete them afterwards, so it does not matter whether they still exist. */
+export const hasInstallers = async (dirState: DirState): Promise<boolean> =>
+  ((await packagedSection.read(dirState)) ?? (await installersSection.read(dirState))) !== undefined;

@@ -191,6 +191,8 @@ export const pendingPlans: readonly PendingPlan[] = [
     edits: [
       ...common,
       set('cluster.engine', ({ engine }) => (engine === 'etcd' ? 'included' : 'etcd')),
+      set('members[m1].replaces', '127.0.0.1'),
+      add('members', { name: 'm9', host: '127.0.0.19', removed: true }),
       ...setEach('cluster', { run: 'external', instance: 'events' }),
       set('pki.key', (cluster) => `pkcs11:token=ca;object=ca?module-path=${cluster.file('token.so')}`),
     ],

@@ -1,6 +1,6 @@
 // All commands take the same cluster to be new. test/commands/states.long.test.ts runs each of them in every stage.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { formatPermissions } from '../../../wizard/access/format-keys.ts';
@@ -64,9 +64,12 @@ test.serial('--set only writes the files of a cluster that was never installed, 
   t.regex(read('applied.yaml'), /MemoryMax: 2G/);
 });
 
-test.serial('the members do not change while installers may have been run', async (t) => {
+test.serial('a cluster is not new once installers may have been run, although they are deleted', async (t) => {
   const { dir, run } = await writtenForHosts(t);
-  await run(0, `deploy --script ${join(dir, 'members')}`);
+  const folder = join(dir, '../installers');
+  await run(0, `deploy --script ${folder}`);
+  rmSync(folder, { recursive: true });
+  t.regex(await run(2, 'cert revoke app'), /not verified/);
   for (const line of ['member add m2 10.0.0.2', 'member replace m1'])
     t.regex(await run(1, line), /their installers may have been run/);
 });

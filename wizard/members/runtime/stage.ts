@@ -10,7 +10,7 @@ import type { Runtime } from './runtime.ts';
  * The stage of a cluster that Quorate has never seen.
  * - `unwritten`: DIR has no files of the cluster yet.
  * - `written`: DIR has them, and nothing shows that they have left it.
- * - `packaged`: DIR also has installers. They may have been run on hosts that this machine can't reach.
+ * - `packaged`: installers were written too. They may have been run on hosts that this machine can't reach.
  */
 export type EarlyStage = 'unwritten' | 'written' | 'packaged';
 

@@ -3,7 +3,7 @@
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { pathExists } from '#pki';
 import type { DirState } from '../../dir/dir-state.ts';
-import { installersSection } from '../../dir/installers.ts';
+import { installersSection, packagedSection } from '../../dir/installers.ts';
 import { formatNames } from '../../util/format.ts';
 import { relativeToCwd } from '../../util/paths.ts';
 import { isVersion } from '../packaging/downloads.ts';
@@ -27,7 +27,7 @@ const digestOf = (files: FileContents): string =>
 const withAbsolutePath = (source: string | undefined): string | undefined =>
   source === undefined || isVersion(source) ? source : resolve(source);
 
-/** Records an installer that was just written. One outside DIR is not recorded. */
+/** Records an installer that was just written. Of one outside DIR, only that fact is recorded. */
 export async function recordInstaller(
   dirState: DirState,
   member: string,
@@ -35,6 +35,7 @@ export async function recordInstaller(
   { etcd, program, node, architecture }: InstallerRelease,
 ): Promise<void> {
   const { dir } = dirState;
+  await packagedSection.write(dirState, true);
   const key = relative(dir, path);
   if (key.startsWith('..') || isAbsolute(key)) return;
   const release = {
