@@ -11,10 +11,8 @@ import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../pl
 import { deployEditsArgs } from '../site.ts';
 import { Violation } from '../violation.ts';
 import type { World } from '../world.ts';
-import { type Args, combine, type Operation, unchanged, when } from './operation.ts';
+import { type Args, applyLive, combine, type Operation, unchanged, when } from './operation.ts';
 import { inPlan } from './users.ts';
-
-export const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
 
 /**
  * Runs a command that is not repeated if it is killed, or fails with a hint.

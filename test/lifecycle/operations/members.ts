@@ -1,7 +1,6 @@
 import { type Model, memberNames, spareHost, without } from '../model.ts';
 import type { World } from '../world.ts';
-import { applyLive } from './edits.ts';
-import { combine, type Operation, when } from './operation.ts';
+import { applyLive, combine, type Operation, when } from './operation.ts';
 
 const names = (model: Model): string[] => Object.keys(model.members);
 

@@ -36,6 +36,8 @@ export interface Operation {
   run(world: World, args: Args): Promise<void>;
 }
 
+export const applyLive = ({ releaseArgs }: World): Args => ['apply', '--live', '--yes', ...releaseArgs];
+
 export const always = (): readonly Args[] => [[]];
 export const when = (condition: boolean, choices: readonly Args[] = [[]]): readonly Args[] =>
   condition ? choices : [];

@@ -17,9 +17,7 @@ const refuseField = (field: string, effect: string, hint: string): ListedChange 
 function checkRevision({ revision: before = 0 }: Plan, { revision = 0 }: Plan): ListedChange[] {
   if (revision >= before) return [];
   const effect = `the plan is outdated: it has revision ${revision}, and the base has ${before}`;
-  return [
-    refuseField('revision', effect, `make your edits in the newer plan; to undo its changes, set revision: ${before}`),
-  ];
+  return [refuseField('revision', effect, 'make your edits in the newer plan')];
 }
 
 export const runsOnHosts = ({ cluster: { run } }: Plan): boolean => run === 'systemd' || run === 'static-pod';
