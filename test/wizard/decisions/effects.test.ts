@@ -120,7 +120,7 @@ test.serial('users whom only the plan has get no certificate from commands for o
     t.notRegex(await said(line), /error:/);
   const hasCertificate = (name: string): boolean => existsSync(join(dir, kitFiles(name).certificate));
   t.deepEqual(['ann', 'yan', 'zed'].filter(hasCertificate), ['ann']);
-  await said('apply --yes');
+  await said('apply');
   t.true(['yan', 'zed'].every(hasCertificate));
 });
 
