@@ -49,7 +49,7 @@ const runModesOf = {
   pod: ['static-pod', 'statefulset'],
   systemd: ['systemd'],
   etcdVersion: ['local', 'systemd', 'static-pod', 'statefulset'],
-  etcdPath: ['systemd'],
+  etcdPath: ['local', 'systemd'],
   settings: ['local', 'systemd', 'static-pod', 'statefulset'],
 } as const;
 

@@ -41,6 +41,7 @@ export interface PlanParts {
   readonly pod: Plan['cluster']['pod'];
   readonly image: string | undefined;
   readonly etcdVersion: string | undefined;
+  readonly etcdPath: string | undefined;
   readonly suites: readonly CipherSuite[] | undefined;
   readonly members: readonly AtPath<Member>[];
   readonly removedMembers: readonly AtPath<Member>[];
@@ -81,7 +82,7 @@ export function parseValidItems<T>(shape: z.ZodType<T>, items: unknown, path: Pl
 export function extractPlanParts(plan: unknown): PlanParts {
   const access = valueAt(plan, 'access');
   const cluster = valueAt(plan, 'cluster');
-  const { name, engine, run, cipherSuites, instance, dataDir, settings, systemd, pod, image, etcdVersion } =
+  const { name, engine, run, cipherSuites, instance, dataDir, settings, systemd, pod, image, etcdVersion, etcdPath } =
     clusterSchema.shape;
   const entries = parseValidItems(memberSchema, valueAt(plan, 'members'), ['members']);
   const removedMembers = entries.filter(({ value }) => value.removed);
@@ -98,6 +99,7 @@ export function extractPlanParts(plan: unknown): PlanParts {
     settings: settings.safeParse(valueAt(cluster, 'settings')).data,
     image: image.safeParse(valueAt(cluster, 'image')).data,
     etcdVersion: etcdVersion.safeParse(valueAt(cluster, 'etcdVersion')).data,
+    etcdPath: etcdPath.safeParse(valueAt(cluster, 'etcdPath')).data,
     systemd: systemd.safeParse(withoutEmptyFields(valueAt(cluster, 'systemd'))).data,
     pod: pod.safeParse(withoutEmptyFields(valueAt(cluster, 'pod'))).data,
     suites: cipherSuites.safeParse(valueAt(cluster, 'cipherSuites')).data,

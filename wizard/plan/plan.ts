@@ -173,6 +173,10 @@ export const plannedEtcdVersion = ({ cluster }: Plan): string | undefined =>
 export const plannedEtcdPath = ({ cluster }: Plan): string | undefined =>
   cluster.engine === 'etcd' && cluster.run === 'systemd' ? cluster.etcdPath : undefined;
 
+/** The etcd binary that members on this machine run, if the plan names one. */
+export const localEtcdPath = ({ cluster }: Pick<Plan, 'cluster'>): string | undefined =>
+  cluster.engine === 'etcd' && cluster.run === 'local' ? cluster.etcdPath : undefined;
+
 export const quorumSize = (members: number): number => Math.floor(members / 2) + 1;
 
 /** On hosts: the name of a member's unit and default user, and of its folders in /opt, /var/lib and /var/log. */

@@ -91,8 +91,16 @@ function checkEtcdVersion({ run, engine, image, etcdVersion }: PlanParts): PlanF
   return lacksProbes ? [errorFinding(path, 'pods need etcd 3.5.11 or later, for /livez and /readyz')] : [];
 }
 
-function checkEtcdPath({ run, engine, clusterFields }: PlanParts): PlanFinding[] {
-  if (run !== 'systemd' || !clusterFields.includes('etcdPath')) return [];
+/** The folders that the unit's sandbox hides from the member, with ProtectHome= and PrivateTmp=. */
+const hiddenFolders = /^\/(?:home|root|run\/user|tmp|var\/tmp)(?=\/)/;
+
+function checkEtcdPath({ run, engine, etcdPath }: PlanParts): PlanFinding[] {
+  if (etcdPath === undefined || (run !== 'systemd' && run !== 'local')) return [];
   const path = ['cluster', 'etcdPath'];
-  return engine === 'included' ? [unusedFieldFinding(path, 'with engine: included')] : [];
+  if (engine === 'included') return [unusedFieldFinding(path, 'with engine: included')];
+  const [hidden] = hiddenFolders.exec(etcdPath) ?? [];
+  if (run === 'local' || hidden === undefined) return [];
+  return [
+    errorFinding(path, `the member's sandbox hides ${hidden}`, 'move etcd to another folder, such as /opt/etcd/bin'),
+  ];
 }

@@ -55,16 +55,10 @@ export const etcdVersionRule = patternRule(
   'write three numbers, without a v: 3.6.18',
 );
 
-/** The folders that the unit's sandbox hides from the member, with ProtectHome= and PrivateTmp=. */
-const hiddenFolders = /^\/(?:home|root|run\/user|tmp|var\/tmp)(?=\/)/;
-
 export const etcdPathRule: ValidationRule<string> = (value) => {
-  const hint = 'name the binary on the hosts: /opt/etcd/bin/etcd';
+  const hint = 'name the binary: /opt/etcd/bin/etcd';
   if (value.endsWith('/') || /\/s?bin$/.test(value)) return { what: `${quoteValue(value)} is a folder`, hint };
-  const finding = checkHostPath(value, hint);
-  const [hidden] = hiddenFolders.exec(value) ?? [];
-  if (finding !== undefined || hidden === undefined) return finding;
-  return { what: `the member's sandbox hides ${hidden}`, hint: 'move etcd to another folder, such as /opt/etcd/bin' };
+  return checkHostPath(value, hint);
 };
 
 type SettingValue = string | number | boolean;

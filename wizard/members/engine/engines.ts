@@ -1,8 +1,11 @@
-import type { EngineName, Plan } from '../../plan/plan.ts';
+import { type EngineName, localEtcdPath, type Plan } from '../../plan/plan.ts';
 import type { Engine } from './engine.ts';
-import { etcdEngine } from './etcd.ts';
+import { etcdEngine, etcdEngineAt } from './etcd.ts';
 import { includedEngine } from './included.ts';
 
 export const enginesByName: Readonly<Record<EngineName, Engine>> = { included: includedEngine, etcd: etcdEngine };
 
-export const engineFor = ({ cluster }: Pick<Plan, 'cluster'>): Engine => enginesByName[cluster.engine];
+export function engineFor(plan: Pick<Plan, 'cluster'>): Engine {
+  const path = localEtcdPath(plan);
+  return path === undefined ? enginesByName[plan.cluster.engine] : etcdEngineAt(path);
+}

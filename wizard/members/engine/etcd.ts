@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { listFolder, peerNameIn } from '#pki';
+import { listFolder, pathExists, peerNameIn } from '#pki';
 import type { EtcdVersion } from '../../plan/etcd-flags.ts';
 import { unrecordedImageVersion } from '../../plan/values.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -91,17 +91,33 @@ export const etcdEngine: Engine = {
   },
 };
 
+/** The engine for members on this machine that run the binary in `cluster.etcdPath`. */
+export const etcdEngineAt = (file: string): Engine => ({
+  ...etcdEngine,
+  async executable() {
+    if (await pathExists(file)) return { file, args: [], searchPath: [] };
+    throw new WizardError('engine-missing', `there is no etcd at ${file}`, {
+      hint: 'install etcd there, or correct cluster.etcdPath in the plan',
+    });
+  },
+  runsLocally: async () => (await askEtcd(file)).runs,
+  localVersion: async () => (await askEtcd(file)).version,
+});
+
 const versionTimeoutMs = 5_000;
 
 /** Runs `etcd --version`. A timeout does not count as a failure, because the machine may only be busy. */
-async function askInstalledEtcd(): Promise<{ readonly runs: boolean; readonly version?: string | undefined }> {
-  const file = await findEtcdTool('etcd');
+async function askEtcd(
+  file: string | undefined,
+): Promise<{ readonly runs: boolean; readonly version?: string | undefined }> {
   if (file === undefined) return { runs: false };
   return promisify(execFile)(file, ['--version'], { timeout: versionTimeoutMs }).then(
     ({ stdout }) => ({ runs: true, version: /^etcd Version: (\d+\.\d+\.\d+)/m.exec(stdout)?.[1] }),
     ({ killed }: { readonly killed?: boolean }) => ({ runs: killed === true }),
   );
 }
+
+const askInstalledEtcd = async (): ReturnType<typeof askEtcd> => askEtcd(await findEtcdTool('etcd'));
 
 /** Undefined when PATH has none, or its version is unknown. */
 export async function installedEtcdVersion(): Promise<EtcdVersion | undefined> {

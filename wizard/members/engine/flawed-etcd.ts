@@ -14,7 +14,11 @@ export function fixedEtcdOnHosts({ cluster }: Plan): string {
   return `pass --etcd ${defaultEtcdVersion} to init or deploy, which installs a fixed etcd`;
 }
 
-export const fixedLocalEtcd = `put etcd ${defaultEtcdVersion} first in PATH, or use the included store`;
+/** Says how members on this machine get a version without the flaw. */
+export const fixedLocalEtcd = ({ cluster }: Plan): string =>
+  cluster.etcdPath === undefined
+    ? `put etcd ${defaultEtcdVersion} first in PATH, or use the included store`
+    : `name etcd ${defaultEtcdVersion} with init --etcd or in cluster.etcdPath, or use the included store`;
 
 /**
  * Words the refusal of a new cluster with this version, whether or not it is accepted. Empty if it has no flaw.

@@ -8,6 +8,7 @@ import { WizardError } from '../../util/errors/errors.ts';
 import { withTemporaryFolder } from '../../util/resources.ts';
 import { downloadEtcd, etcdSums, isVersion, readVerified } from './downloads.ts';
 import { readElfArchitecture, readElfRequirements } from './elf.ts';
+import { isEtcdArchive } from './etcd-archive.ts';
 import { type DeployedRelease, memoizeArchive, type Release, type ReleaseRequest } from './release.ts';
 import { packCompressedTar, parentFolderEntries, readArchive, type TarEntry } from './tar.ts';
 
@@ -15,8 +16,6 @@ const versionTimeoutMs = 10_000;
 
 /** Go's names of processors, where they differ from those of `uname -m`. */
 const goArchitectures: Readonly<Record<string, string>> = { x86_64: 'amd64', aarch64: 'arm64' };
-
-const isArchive = (path: string): boolean => /\.(?:tar\.gz|tgz)$/.test(path);
 
 export type EtcdRequest = Pick<ReleaseRequest, 'architecture' | 'signal' | 'progress'>;
 
@@ -33,7 +32,7 @@ export async function readEtcd(source: string, request: EtcdRequest) {
       : resolve(source);
   const content = await readVerified(path, etcdSums);
   const sha256 = hash('sha256', content);
-  const binaries = isArchive(path) ? await unpack(path, content) : [{ path: 'etcd', mode: 0o755, content }];
+  const binaries = isEtcdArchive(path) ? await unpack(path, content) : [{ path: 'etcd', mode: 0o755, content }];
   const etcd = binaries.find((entry) => basename(entry.path) === 'etcd')?.content;
   if (!(etcd instanceof Uint8Array)) throw notEtcd(path, 'it has no file etcd');
   const architecture = readElfArchitecture(etcd);
@@ -107,7 +106,9 @@ async function printVersionOfCopy(etcd: Uint8Array): Promise<string> {
 
 /** Asks the binary; if it can't run here, takes the version from the official name of the archive. */
 async function readVersion(path: string, etcd: Uint8Array): Promise<string> {
-  const printed = isArchive(path) ? printVersionOfCopy(etcd) : printVersion(path).catch(() => printVersionOfCopy(etcd));
+  const printed = isEtcdArchive(path)
+    ? printVersionOfCopy(etcd)
+    : printVersion(path).catch(() => printVersionOfCopy(etcd));
   const output = await printed.catch(({ code }: NodeJS.ErrnoException) => String(code));
   const [, version] = /^etcd Version: ([\w.+-]+)/m.exec(output) ?? /^etcd-v(\d+\.\d+\.\d+)-/.exec(basename(path)) ?? [];
   if (version !== undefined) return version;

@@ -32,7 +32,7 @@ async function isNewLocalCluster({ plan, dir, dirState }: Site): Promise<boolean
  */
 export async function checkNewLocalCluster(site: Site, startsAnew = false): Promise<void> {
   if (site.plan.cluster.engine !== 'etcd' || !(startsAnew || (await isNewLocalCluster(site)))) return;
-  await refuseFlawedEtcd(site, await engineFor(site.plan).localVersion(), fixedLocalEtcd);
+  await refuseFlawedEtcd(site, await engineFor(site.plan).localVersion(), fixedLocalEtcd(site.plan));
 }
 
 /** Quorate may never see the pods start, so a cluster is new until its files have been written. */

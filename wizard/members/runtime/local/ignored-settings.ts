@@ -44,11 +44,11 @@ export async function ignoredSettingWarnings(plan: Plan, members: readonly Membe
   return findings.map(({ what, hint }) => `${what}; ${hint}`);
 }
 
-/** For local members, `cluster.etcdVersion` installs nothing. It names the etcd in PATH. */
+/** For local members, `cluster.etcdVersion` installs nothing. It names the etcd that they run. */
 async function findOtherVersion(plan: Plan): Promise<readonly Finding[]> {
   const { engine, etcdVersion } = plan.cluster;
   const version = engine === 'etcd' && etcdVersion !== undefined ? await engineFor(plan).localVersion() : undefined;
   if (version === undefined || version === etcdVersion) return [];
-  const what = `cluster.etcdVersion is ${etcdVersion}, but the members run the etcd in PATH, which is ${version}`;
+  const what = `cluster.etcdVersion is ${etcdVersion}, but the members run ${plan.cluster.etcdPath ?? 'the etcd in PATH'}, which is ${version}`;
   return [{ what, hint: 'correct or remove that field' }];
 }

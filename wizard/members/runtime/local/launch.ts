@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { Variables } from '#templates';
 import { memberDataFolder, memberFolder } from '../../../dir/layout.ts';
-import type { Member, Plan } from '../../../plan/plan.ts';
+import { localEtcdPath, type Member, type Plan } from '../../../plan/plan.ts';
 import { engineFor } from '../../engine/engines.ts';
 import { memberSettings } from '../member-settings.ts';
 import type { LaunchCommand } from '../processes.ts';
@@ -14,10 +14,15 @@ export const localDataFolder = (
 ): string =>
   dataDir ?? (cluster.dataDir === undefined ? join(dir, memberDataFolder(name)) : join(cluster.dataDir, name));
 
+/** Records `cluster.etcdPath` among a member's settings, so that a change restarts the member. etcd ignores it. */
+export const etcdPathVariable = 'QUORATE_ETCD_PATH';
+
 export function localSettings(plan: Plan, member: Member, dir: string): Variables {
   const files = join(dir, memberFolder(member.name));
   const data = localDataFolder(plan, member, dir);
-  return memberSettings(plan, member, { certificates: files, revocations: files, data, hasOwnHost: false });
+  const settings = memberSettings(plan, member, { certificates: files, revocations: files, data, hasOwnHost: false });
+  const path = localEtcdPath(plan);
+  return path === undefined ? settings : { ...settings, [etcdPathVariable]: path };
 }
 
 /** Returns this process's environment without its ETCD_* variables, which every member would take as settings. */

@@ -10,16 +10,18 @@ import type { Member, Plan } from '../../../plan/plan.ts';
 import { engineFor } from '../../engine/engines.ts';
 import type { ChangeScope } from '../driver.ts';
 import { readWrittenMember } from '../written.ts';
-import { localSettings } from './launch.ts';
+import { etcdPathVariable, localSettings } from './launch.ts';
 
 const recordPath = (dir: string, name: string): string => join(dir, runFolder, `${name}.started`);
 
 /** Variables that matter only for a single start. */
 const isForOneStart = (name: string): boolean => /^ETCD_(INITIAL_CLUSTER(_STATE)?|FORCE_NEW_CLUSTER)$/.test(name);
 
-/** The ETCD_* variables that apply to every start. */
+/** The variables of the plan that apply to every start. */
 export const lastingSettings = (variables: Variables): [string, string][] =>
-  Object.entries(variables).filter(([name]) => name.startsWith('ETCD_') && !isForOneStart(name));
+  Object.entries(variables).filter(
+    ([name]) => name === etcdPathVariable || (name.startsWith('ETCD_') && !isForOneStart(name)),
+  );
 
 async function digestsOf(variables: Variables): Promise<readonly [settings: string, ca: string]> {
   const settings = lastingSettings(variables);
