@@ -69,15 +69,20 @@ staticPodPath: ${manifestFolder}
   "The members' logs are in `/var/log/pods/`. If a pod does not appear, the kubelet's log says why.",
 ];
 
-function installParagraphs({ members, release, firstOptions }: InstallGuide): readonly string[] {
+const installersOnlyParagraph: string =
+  '**Once you have written installers, use only them for the first start.** They start etcd with auth enabled, so the\n' +
+  "users' kits are written with them. Started from the plain files, etcd would give each of those kits full access.";
+
+function installParagraphs({ members, release, firstOptions, startsWithAuth }: InstallGuide): readonly string[] {
   const rows = members.map(({ name, host, ports }) => [
     markdownCode(host),
     markdownCode(`install-${name}.sh`),
     ports.join(', '),
   ]);
   return [
+    ...(startsWithAuth ? [] : [installersOnlyParagraph]),
     '## 1. Write the installers',
-    'Skip this step if `quorate init` has just written them into this folder.',
+    'If this folder has the files `install-NAME.sh`, go to step 2: they contain the programs that you chose. Otherwise run:',
     codeBlock(writeCommand(firstOptions)),
     release,
     '## 2. Run one on each host',
@@ -142,7 +147,7 @@ const changeParagraphs = ({ isLongLived, tuning }: InstallGuide): readonly strin
   codeBlock(writeCommand([])),
   'Run them as in step 2, on one host at a time, and stop if one fails. An installer changes only what differs.\n' +
     'If it has to restart the member, it waits until the member is healthy again.\n' +
-    'To see what you still have to install, run `quorate plan --live --dir ..`.',
+    '`quorate apply --dir ..` lists the members that still need a new installer.',
   'An installer refuses a restart that would leave the cluster without a quorum, for example while another member is down.\n' +
     'To accept that outage, run the installer with `--ignore-quorum`.',
   tuning,
@@ -172,8 +177,7 @@ const fileParagraphs = ({ files, byOtherTools, startsWithAuth }: InstallGuide): 
     ? []
     : [
         'From these files alone, etcd starts with auth disabled. Once all members run, `quorate bootstrap --yes --dir ..` on\n' +
-          'this machine enables it, and writes the kits of the users with limited roles. Once installers were written, those kits\n' +
-          'exist, so start a new cluster only with the installers.',
+          'this machine enables it, and writes the kits of the users with limited roles.',
       ]),
 ];
 

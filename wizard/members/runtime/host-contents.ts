@@ -81,8 +81,8 @@ const releases: Readonly<Record<Plan['cluster']['engine'], ReleaseSteps>> = {
   },
   etcd: {
     release:
-      "`--etcd` downloads that version of etcd for this machine's CPU architecture, or that of `--arch`, into the installers. It also\n" +
-      'takes the path of a release archive or a binary. Without `--etcd`, each host keeps the etcd that it has.\n' +
+      "This command downloads that version of etcd for this machine's CPU architecture, or that of `--arch`. If your etcd is a\n" +
+      'release archive or a binary, pass its path instead: `--etcd FILE`. Without `--etcd`, each host keeps the etcd that it has.\n' +
       'To have all future installers contain etcd without this option, set `cluster.etcdVersion` in the plan.',
     firstOptions: ['--etcd', defaultEtcdVersion],
   },
