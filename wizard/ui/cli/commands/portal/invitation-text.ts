@@ -59,6 +59,7 @@ export function printInvitation(
     terminal.say("  A browser warns about the page's certificate. Its fingerprint must be");
     for (const line of portal.fingerprint.match(fingerprintLine) ?? []) terminal.say(`  ${line}`);
   }
+  terminal.say(terminal.paint('dim', `--- end of the message to ${name} ---`));
   terminal.heading('Share the code separately, such as by phone');
   terminal.snippet([code]);
 }
