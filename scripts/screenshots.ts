@@ -58,7 +58,7 @@ async function captureWizard(browser: Browser): Promise<void> {
   await copyFile(join(booted.sshConfig, '../known_hosts'), join(laptop.disk, 'etc/ssh/ssh_known_hosts'));
   const shell = openShell(owner, booted, laptop);
   await shell.start('quorate');
-  await choose(shell, 'Where will', 'on servers with systemd');
+  await choose(shell, 'Where will', 'on servers, installed over SSH');
   await choose(shell, 'Engine', 'included');
   await shell.reply(/after ssh:/, addresses.join(' '));
   await choose(shell, 'What will use it', 'my own', slowMs);

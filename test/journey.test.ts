@@ -73,14 +73,13 @@ test('the wizard starts a cluster with auth on, and a new user gets exactly the 
 test('the wizard writes systemd units for servers', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   await runWizard(t, dir, [
-    ['Where will the cluster run', '3'],
+    ['Where will the cluster run', '4'],
+    ['Which of these', '4'],
     ['Which files', ''],
     ['Engine', ''],
     ['Addresses', '192.0.2.1 192.0.2.2 192.0.2.3'],
-    ['Save daily backups', ''],
-    ...(process.platform === 'linux' ? [] : [["The servers' processor", ''] as const]),
     // Installers may need a download of Node.js.
-    ['Where do the servers get the Node.js', 'write no installers'],
+    ['Write an installer', 'n'],
     ['What will use it', ''],
     ['Cluster name', ''],
     ['Write it now', ''],

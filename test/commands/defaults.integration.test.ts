@@ -38,7 +38,7 @@ test('pressing Enter three times starts a local three-member cluster that accept
   for (const [title, question] of [
     ['where', /Where will the cluster run\?[\s\S]*⏎ select\s*$/],
     ['how many members', /How many members/],
-    ['review', /app: read and write \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
+    ['review', /app: readwrite prefix \/app\/[\s\S]*\? Start it now\?[\s\S]*⏎ select\s*$/],
   ] as const) {
     await take(title, question);
     t.false(existsSync(dir));

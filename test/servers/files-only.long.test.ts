@@ -96,6 +96,8 @@ onServers.serial(`${engine}: the generated README alone installs, changes and re
   };
 
   const options = [...hosts.map(({ address }) => address), '--files-only', '--engine', engine, ...acceptEtcd(engine)];
+  // etcd covers hosts without Quorate, whose backups are scheduled on the administrator's machine.
+  if (engine === 'etcd') options.push('--set upkeep.onHosts=false');
   await laptop.run(`quorate init ${options.join(' ')}`);
   commands += 1;
   await follow(laptop, '1.');

@@ -16,7 +16,7 @@ onServersWith('tmux').test('NAME=HOST names the member, at the prompt over SSH a
   const membersOf = (dir: string): Promise<string> => shell.run(`(. ${dir}/users/root/root.env; etcdctl member list)`);
 
   await shell.start(`quorate init --engine etcd --etcd /srv/etcd --for app --name demo ${acceptEtcd().join(' ')}`);
-  await choose(shell, 'Where will', 'on servers with systemd');
+  await choose(shell, 'Where will', 'on servers, installed over SSH');
   await shell.reply(/after ssh:/, 'db1=admin@h1');
   await acceptHost(shell, 'h1', false);
   await choose(shell, 'Install it now', 'Install', slowMs);

@@ -19,7 +19,8 @@ async function initForHost(t: ExecutionContext, ...options: readonly string[]) {
   const network = await bootServers(t, 1, newerSystem());
   const [host] = network.servers;
   const admin = await adminIn(t, network);
-  await admin.runOk('init', host.address, '--files-only', '--engine', 'etcd', '--yes', ...acceptEtcd(), ...options);
+  const onlyEtcd = ['--engine', 'etcd', '--set', 'upkeep.onHosts=false', ...acceptEtcd()];
+  await admin.runOk('init', host.address, '--files-only', '--yes', ...onlyEtcd, ...options);
   const asAdmin = async (command: string): Promise<string> =>
     (await execute(...network.admin('ssh', `admin@${host.name}`, command))).stdout;
   return { host, admin, asAdmin };

@@ -40,7 +40,7 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   }
   const shell = openShell(t, booted, laptop);
   await shell.start('QUORATE_ETCD_MIRROR=http://10.78.0.1 quorate');
-  await choose(shell, 'Where will', 'on servers with systemd');
+  await choose(shell, 'Where will', 'on servers, installed over SSH');
   await choose(shell, 'Engine', engine);
   await shell.reply(/after ssh:/, `admin@${h1.address}, admin@fd78::12 db3`);
   for (const host of [h1.address, 'fd78::12', h3.address]) await acceptHost(shell, host, host === h1.address);
@@ -54,11 +54,13 @@ export async function wizardJourney(t: ExecutionContext, engine: EngineName): Pr
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
   t.regex(screen, /main is running as \S+, with mutual TLS and access control/);
+  const [result = ''] = /^✔ main is running.*/ms.exec(screen.trimEnd()) ?? [];
+  t.true(result.split('\n').length <= 24, 'the last screen fits 80 by 24');
   t.notRegex(screen, /renewal/);
   t.notRegex(screen, /ok +preflight.*ok +preflight/s);
   const end = await h2.run('openssl x509 -in /etc/quorate/server.crt -noout -enddate -dateopt iso_8601');
   const [, day = ''] = /=(\S+)/.exec(end) ?? [];
-  const [, announced = ''] = /Certificates .*valid until ([\d-]+)/.exec(screen) ?? [];
+  const [, announced = ''] = /members and applications: until ([\d-]+)/.exec(screen) ?? [];
   // Midnight may have passed since the summary.
   t.true(Math.abs(Date.parse(day) - Date.parse(announced)) <= 86_400_000, screen);
   t.true(Date.parse(day) - Date.now() > 9 * 365 * 86_400_000);

@@ -40,16 +40,9 @@ async function reply(pane: Pane, question: string, text: string): Promise<void> 
 }
 
 async function chooseFiles({ pane, network }: Site, engine: string): Promise<void> {
-  await choose(pane, 'Where will', 'on servers, from files');
-  await choose(pane, 'Which files', 'systemd');
+  await choose(pane, 'Where will', 'on servers, from systemd files');
   await choose(pane, 'Engine', engine);
   await reply(pane, 'Addresses', network.servers.map(({ address }) => address).join(' '));
-}
-
-async function acceptBackups({ pane }: Site): Promise<void> {
-  await pane.shows(/holds a key of the store's root/);
-  await reply(pane, 'Save daily backups', '');
-  await choose(pane, 'Where do the servers get the Node.js', "this machine's");
 }
 
 /** Answers the last questions, and returns the screen once the wizard has ended. */
@@ -110,7 +103,6 @@ atTerminal.serial('the included store needs one step after the wizard', async (t
   endsBroken(t, 'all hosts stay down');
   const site = await openWizard(t);
   await chooseFiles(site, 'included');
-  await acceptBackups(site);
   const screen = await confirm(site, 'Write it now', 'Write the files');
   t.notRegex(screen, /can't download/);
   t.is(await followSteps(site, screen), 1, screen);
@@ -131,7 +123,6 @@ atTerminal.serial('after a failed download, etcd from a file needs one step', as
   await choose(pane, 'Where do the servers get etcd', 'a file');
   await reply(pane, 'Archive or binary', etcdPath);
   await confirmFlawedEtcd(pane, slowMs);
-  await acceptBackups(site);
   const screen = await confirm(site, 'Write it now', 'Write the files');
   t.is(await followSteps(site, screen), 1, screen);
   await assertSecuredWithBackups(t, site);
@@ -144,7 +135,6 @@ atTerminal.serial("the hosts' own etcd needs one step, and is kept when a settin
   await chooseFiles(site, 'etcd');
   await choose(pane, 'Where do the servers get etcd', 'they have it');
   await reply(pane, 'Path of etcd', ownEtcd);
-  await acceptBackups(site);
   const screen = await confirm(site, 'Write it now', 'Write the files');
   await t.throwsAsync(followSteps(site, screen), { message: /it has no etcd at \/opt\/etcd\/bin\/etcd/ });
   await installOwnEtcd(site);
@@ -165,7 +155,7 @@ atTerminal.serial("the hosts' own etcd needs one step, and is kept when a settin
 atTerminal.serial("the hosts' own etcd is used over SSH, and kept when a setting changes", async (t) => {
   const site = await openWizard(t);
   const { pane, admin, network } = site;
-  await choose(pane, 'Where will', 'on servers with systemd');
+  await choose(pane, 'Where will', 'on servers, installed over SSH');
   await choose(pane, 'Engine', 'etcd');
   await reply(pane, 'Servers', network.servers.map(({ address }) => address).join(' '));
   await choose(pane, 'Where do the servers get etcd', 'they have it', slowMs);

@@ -38,9 +38,11 @@ atTerminal.test('a single server without sshd gets a service through sudo', asyn
   await choose(shell, 'Validity of certificates', 'one year');
   await choose(shell, 'Install it now', 'Install');
   const screen = await shell.ends();
-  const password = /PASSWORD is in\s+(\S+)/.exec(screen)?.[1] ?? '';
+  const settingsFile = /settings for Patroni are in\s+(\S+);/.exec(screen)?.[1] ?? '';
+  const settings = await shell.run(`cat ${settingsFile}`);
+  const password = `${dirname(settingsFile)}/patroni.password`;
   const [ca, cert, key] = ['cacert', 'cert', 'key'].map((name) =>
-    new RegExp(` ${name}: (\\S+)`).exec(screen)?.[1]?.replace('/etc/patroni/etcd', dirname(password)),
+    new RegExp(` ${name}: (\\S+)`).exec(settings)?.[1]?.replace('/etc/patroni/etcd', dirname(settingsFile)),
   );
   t.regex(screen, /can't\s+type\s+the\s+sudo\s+password/);
   const [, day] =
@@ -95,7 +97,7 @@ atTerminal.test(
     await after(/can't download\s+http:/, 'Use a file or another version of etcd');
     await shell.reply(/\(automatic\)/, '/srv/etcd');
     await confirmFlawedEtcd(shell, slowMs);
-    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /Certificates .*valid until/);
+    t.regex(await choose(shell, 'Install it now', 'Install', slowMs), /members and applications: until/);
     await shell.shows(/created the folder quorate/);
     shell.press('C-c');
     t.regex(await shell.ends(130), /your answers are saved/);
@@ -104,7 +106,7 @@ atTerminal.test(
     if (flawedEtcd() !== undefined)
       await shell.run(`sed -i '/^  engine: etcd/a\\  etcdVersion: ${flawedEtcd()}' quorate/quorate.yaml`);
     const screen = await shell.run('quorate init admin@h1 --etcd /srv/etcd --yes');
-    t.regex(screen, /is running.*Connect Kubernetes.*https:\/\/10\.78\.0\.11:2379/s);
+    t.regex(screen, /is running.*https:\/\/10\.78\.0\.11:2379.*Connect Kubernetes/s);
     await shell.run('quorate upkeep --install');
     await laptop.stop();
     await laptop.boot();

@@ -44,7 +44,7 @@ export function film(
   const normal = (screen: string): string =>
     also(screen)
       .replaceAll(dir, 'DIR')
-      .replace(/(?<=valid until )[\d-]+|(?<=\? File \(\w+-)\d{8}T\d{6}Z/g, 'DATE')
+      .replace(/(?<=(?:valid|applications:) until )[\d-]+|(?<=\? File \(\w+-)\d{8}T\d{6}Z/g, 'DATE')
       .replaceAll(dirname(dir), 'FOLDER')
       .replace(/[ \t]+$/gm, '')
       // Without colours, progress is printed instead of redrawn, but only on a slow machine.

@@ -39,7 +39,7 @@ function takeEqualCpuShare(parent: string): void {
 
 /** These tests copy Node.js to servers and into packages, or share fixtures with tests that do. */
 const copiesNode =
-  /\/test\/(interop|differential|servers|package|wizard\/(portal|members\/packaging))\/|\/test\/(edits\/local|transcripts\/transcripts|lifecycle\/(by-hand|regressions|search|written))/;
+  /\/test\/(interop|differential|servers|package|wizard\/(portal|members\/packaging))\/|\/test\/(wizard\/ui\/interview\/last-screens|edits\/local|transcripts\/transcripts|lifecycle\/(by-hand|regressions|search|written))/;
 
 // biome-ignore lint/style/noDefaultExport: AVA calls it
 export default async function setUpWorker(): Promise<void> {

@@ -1,6 +1,6 @@
 // Edits of a plan's value, typed as PATH=VALUE. The caller validates the result.
 
-import type { PlanPath } from '../util/errors/finding.ts';
+import type { PlanFinding, PlanPath } from '../util/errors/finding.ts';
 import { usageError } from '../util/errors/usage.ts';
 import { quoteValue } from '../util/format.ts';
 import { asRecord, valueAt } from '../util/input.ts';
@@ -126,13 +126,16 @@ function valuesAt(present: unknown, [step, ...rest]: PlanPath): readonly unknown
   return present.filter((item, at) => selects(step, item, at)).flatMap((item) => valuesAt(item, rest));
 }
 
+/** A position matches any step, because a warning identifies an entry by position, and an edit may use its name. */
+const isBelow = (path: PlanPath, above: PlanPath): boolean =>
+  above.every((step, at) => typeof step === 'number' || step === path[at]);
+
+/** Returns the warning that the edited field has no effect in the parsed plan, if there is one. */
+export const findUnusedField = ({ warnings }: ParsedPlan, { path }: FieldEdit): PlanFinding | undefined =>
+  warnings.find((warning) => warning.hasNoEffect && isBelow(path, warning.path));
+
 /** Returns the values that the edited fields have in the parsed plan. Fields that have no effect there are left out. */
-export function resultingEdits({ plan, warnings }: ParsedPlan, edits: readonly FieldEdit[]): readonly FieldEdit[] {
-  const unused = warnings.filter(({ hasNoEffect }) => hasNoEffect);
-  // A position matches any step, because a warning identifies an entry by position, and an edit may use its name.
-  const isBelow = (path: PlanPath, above: PlanPath): boolean =>
-    above.every((step, at) => typeof step === 'number' || step === path[at]);
-  return edits
-    .filter(({ path }) => !unused.some((warning) => isBelow(path, warning.path)))
-    .flatMap(({ path }) => valuesAt(plan, path).map((value) => ({ path, value: value ?? null })));
-}
+export const resultingEdits = (parsed: ParsedPlan, edits: readonly FieldEdit[]): readonly FieldEdit[] =>
+  edits
+    .filter((edit) => findUnusedField(parsed, edit) === undefined)
+    .flatMap(({ path }) => valuesAt(parsed.plan, path).map((value) => ({ path, value: value ?? null })));

@@ -25,7 +25,7 @@ function setUp(t: ExecutionContext) {
 
 for (const [days, warning, summary] of [
   [32, /^warning: Quorate CA expires in 32 days/m, /valid until \S+, when the CA expires/],
-  [365, /^(?![\s\S]*warning)/, /people's last a year/],
+  [365, /^(?![\s\S]*warning)/, /people: 1 year/],
 ] as const)
   test(`ca-install and the summary of init, for a CA of ${days} days`, async (t) => {
     const { dir, pki, run } = setUp(t);

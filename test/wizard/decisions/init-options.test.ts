@@ -123,8 +123,36 @@ const usesAnswersFile: Check = async (t, dir) => {
   t.deepEqual(readPlan(dir), plan);
 };
 
+const answersWithRelease: Check = async (t, dir) => {
+  const folder = temporaryFolder(t);
+  const init = (cluster: object, line: string, target = dir) => {
+    writePlan(
+      folder,
+      createPlan({ cluster: { name: 'shop', engine: 'etcd', ...cluster }, members: [{ name: 'a', host }] }),
+    );
+    return runHere(['init', '--answers', join(folder, 'quorate.yaml'), ...line.split(' '), '--dir', target]);
+  };
+  const ofFiles = { run: 'systemd', filesOnly: true };
+  for (const [cluster, line, message] of [
+    [{ engine: 'included' }, '--etcd 3.6.18', /needs engine: etcd/],
+    [{ run: 'local' }, '--node 26.1.0', /--node has no effect/],
+    [{ run: 'systemd' }, '--etcd ./missing', /does not exist/],
+    [{ run: 'static-pod' }, '--etcd package.json', /from an image/],
+    [ofFiles, '--etcd package.json', /has no effect.*add --installers/s],
+    [{ ...ofFiles, etcdVersion: '3.7.5' }, '--etcd 3.6.18', /contradicts cluster.etcdVersion/],
+  ] as const) {
+    const { code, stderr } = await init(cluster, line);
+    t.regex(stderr, message);
+    t.is(code, 64);
+  }
+  t.deepEqual(filesBelow(dir), []);
+  t.regex((await init(ofFiles, '--etcd 3.6.18 --dry-run')).stdout, /etcdVersion: 3\.6\.18/);
+  const overSsh = await init({ run: 'systemd' }, '--etcd package.json --node 26.1.0');
+  t.regex(overSsh.stdout, /quorate deploy .*--etcd package\.json --node 26\.1\.0/);
+};
+
 const addsInstallers: Check = async (t, dir) => {
-  const line = `init ${filesOnly} --engine etcd --yes`;
+  const line = `init ${filesOnly} --engine etcd --set upkeep.onHosts=false --yes`;
   const { stdout, stderr } = await run(t, dir, line);
   t.is(stdout, `cat ${dir}/members/README.md\n`);
   t.regex(stderr, /Next\n.*deploy --script.*\n.*copy each.*\n.*backups.*\n$/);
@@ -170,7 +198,7 @@ const usesImportedCa = (caDays: number, expectedDays: number): Row => [
     t.regex(stderr, /Company CA, already in the folder/);
     const issued = new X509Certificate(readFileSync(join(dir, 'users/app/app.crt')));
     t.true(issued.checkIssued(new X509Certificate(ca.certificate.pem)));
-    const promised = /valid until (\S+);/.exec(stderr)?.[1];
+    const promised = /applications: until (\S+);/.exec(stderr)?.[1];
     for (const end of [`${promised}T12:00Z`, issued.validTo])
       t.true(Math.abs(Date.parse(end) - +now - expectedDays * dayMs) < dayMs, end);
   },
@@ -185,7 +213,7 @@ const summarizesTolerance: Check = async (t) => {
   ] as const)
     t.is(
       summarizePlan(samplePlan('etcd', 'systemd', count))[0]?.[1],
-      `demo: etcd, ${count} members with systemd; tolerates ${tolerated}`,
+      `demo: ${count} members with systemd; tolerates ${tolerated}`,
     );
 };
 
@@ -298,7 +326,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     writes(
       filesOnly,
       ['members/README.md', 'members/m1/etc/systemd/system/quorate.service'],
-      [/demo: included store, 1 member with systemd/, /app: .*\/app\//, /Backups\W+every 24 hours/],
+      [/demo: 1 member with systemd/, /Engine +the included store, /, /app: .*\/app\//, /Backups\W+every 24 hours/],
     ),
     rejects('--files-only', /needs the hosts' addresses/),
   ],
@@ -314,7 +342,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     writes(
       `${filesOnly} --installers --set etcdPath=/opt/etcd/bin/etcd upkeep.onHosts=false`,
       ['members/install-m1.sh'],
-      [/demo: etcd/, /each host needs etcd at \/opt\/etcd\/bin\/etcd/],
+      [/Engine +etcd/, /each host needs etcd at \/opt\/etcd\/bin\/etcd/],
     ),
     installs(
       { hosts: [host], filesOnly: true, installers: true, engine: 'etcd' },
@@ -339,7 +367,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--arch': [
     rejects(`${filesOnly} --arch arm64`, /--arch needs --files-only --installers/),
     rejects(`${filesOnly} --installers --arch mips`, /unknown processor/),
-    writes(`${filesOnly} --installers --arch arm64 --static-pods --engine etcd`, [], [/--arch has no effect/]),
+    rejects(`${filesOnly} --installers --arch arm64 --static-pods --engine etcd`, /--arch has no effect/),
   ],
   '--static-pods': [
     installs(
@@ -349,9 +377,28 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     writes(
       `${filesOnly} --static-pods --engine etcd`,
       ['members/m1/etc/kubernetes/manifests/m1.yaml'],
-      [/etcd, 1 member as static pods; tolerates no failure/, /Backups\W+none/],
+      [/demo: 1 member as static pods; tolerates no failure/, /Backups\W+none/],
     ),
     rejects('--static-pods --dry-run', /needs the hosts' addresses/),
+  ],
+  '--statefulset': [
+    plans('--statefulset --members 5', { cluster: { run: 'statefulset' } }, 5),
+    plans('--statefulset --etcd 3.6.18', { cluster: { engine: 'etcd', etcdVersion: '3.6.18', image: undefined } }),
+    rejects(`--statefulset ${host} --yes`, /--statefulset excludes hosts/),
+    rejects('--statefulset --files-only', /--statefulset excludes --files-only/),
+    rejects('--statefulset --static-pods --yes', /--statefulset excludes --static-pods/),
+    rejects('--statefulset --listen 10.0.0.1 --yes', /--listen is for members on this machine/),
+    rejects('--statefulset --etcd package.json --yes', /get etcd from an image/),
+    rejects('--statefulset --node 26.1.0 --yes', /--node has no effect/),
+    rejects('--statefulset --set run=local --dry-run', /contradicts/),
+  ],
+  '--service-user': [
+    plans(`${filesOnly} --service-user svc-etcd`, { cluster: { systemd: { Service: { User: 'svc-etcd' } } } }),
+    rejects(`${filesOnly} --service-user root`, /root/),
+    rejects(`${filesOnly} --service-user a,certDays=9`, /User/),
+    rejects(`${filesOnly} --service-user=`, /--service-user is empty/),
+    rejects('--service-user svc --dry-run', /only with run: systemd/),
+    rejects(`${filesOnly} --static-pods --service-user svc`, /only with run: systemd/),
   ],
   '--members': [
     ...[1, 3, 5, 7].map((count) => plans(`--members ${count}`, defaults, count)),
@@ -366,7 +413,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   ],
   '--engine': [
     plans('--engine included', defaults),
-    plans(`${filesOnly} --engine etcd`, { cluster: { engine: 'etcd', image: undefined }, upkeep: undefined }),
+    plans(`${filesOnly} --engine etcd`, { cluster: { engine: 'etcd', image: undefined }, upkeep: { onHosts: true } }),
     installs({ hosts: ['db1'], engine: 'etcd' }, { cluster: { engine: 'etcd' }, upkeep: { onHosts: true } }),
     rejects(`${filesOnly} --engine consul`, /not one of included, etcd/),
   ],
@@ -391,6 +438,10 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
     plans(`${filesOnly} --etcd v3.6.1`, { cluster: { engine: 'etcd', etcdVersion: '3.6.1' } }),
     plans(`${filesOnly} --static-pods --etcd 3.6.1`, { cluster: { etcdVersion: '3.6.1' } }),
     rejects(`${filesOnly} --etcd ./etcd`, /installs no programs/),
+    rejects('--etcd ./missing --yes', /does not exist/),
+    rejects('--etcd package.json --dry-run', /can't be used as etcd/, 1),
+    rejects('--etcd= --yes', /--etcd is empty/),
+    rejects('--set etcdPath=/missing/etcd --dry-run', /no etcd at \/missing\/etcd/, 1),
   ],
   '--node': [
     installs({ hosts: ['db1'], node: '24.1.0' }, { cluster: { engine: 'included' } }, { node: '24.1.0' }),
@@ -470,7 +521,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--set': [
     plans(`--set cluster.settings.quota-backend-bytes=8G,cluster.engine=etcd ${filesOnly}`, {
       cluster: { engine: 'etcd', settings: { 'quota-backend-bytes': 8e9 } },
-      upkeep: undefined,
+      upkeep: { onHosts: true },
     }),
     plans(`--enable-pprof ${filesOnly} --heartbeat-interval 150 --log-level=warn --memory-max 4G`, {
       cluster: {
@@ -509,7 +560,8 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       { hosts: ['db1'], set: ['cluster.ssh.key=my key', `Environment="A=it's b"`] },
       { cluster: { ssh: { key: resolve('my key') }, systemd: { Service: { Environment: `"A=it's b"` } } } },
     ),
-    writes(`${filesOnly} --set cluster.pod.labels.a=b`, [], [/^(?!.*Changed)/s, /cluster.pod: has no effect/]),
+    rejects(`${filesOnly} --set cluster.pod.labels.a=b`, /cluster.pod has no effect/),
+    writes(`${filesOnly} --set max-wals=3`, [], [/^(?!.*Changed)/s, /max-wals: has no effect/]),
     writes(
       `${filesOnly} --set cluster.settings.log-level=debug cluster.settings.log-level=warn`,
       [],
@@ -532,6 +584,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
   '--answers': [
     ['applies --set to that plan', editsAnswersFile],
     ['writes that plan, and never replaces it', usesAnswersFile],
+    ['takes the release options that have an effect on that plan', answersWithRelease],
     rejects('--answers plan.yaml --name shop', /--answers excludes/),
     rejects('--answers missing.yaml', /the answers can't be read/, 1),
   ],

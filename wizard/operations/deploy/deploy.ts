@@ -183,10 +183,11 @@ interface InstallerReleases {
 export async function fetchInstallerReleases(
   workspace: Workspace,
   options: InstallerRelease,
+  say = (text: string): void => workspace.report.sayOnce(text),
 ): Promise<InstallerReleases> {
   const layout = hostLayoutFor(workspace.plan);
   const wanted = options.architecture;
-  const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace) };
+  const request = { ...options, architecture: wanted, ...releaseCallbacks(workspace), say };
   const release = await layout.release(request);
   requireArchitecture(release, wanted);
   if (layout.script === 'systemd' && isEarly(await readStage(workspace)))
@@ -199,6 +200,7 @@ export async function fetchInstallerReleases(
 
 /**
  * Writes an installer for each member, for hosts without SSH.
+ * @param describe - Reports which programs they contain, and for which processor.
  * @returns The paths of the installers.
  */
 export async function writeInstallers(
@@ -206,16 +208,17 @@ export async function writeInstallers(
   members: readonly Member[],
   folder: string,
   options: InstallerRelease,
+  describe = (text: string): void => workspace.report.sayOnce(text),
 ): Promise<readonly string[]> {
   const { plan, dir, dirState } = workspace;
   const adopted = await adoptedMembers(dirState);
   if (members.some(({ name }) => adopted?.has(name)))
     throw usageError('an etcd that was set up by other means can only be taken over by ssh', [{ command: ['deploy'] }]);
   const layout = hostLayoutFor(plan);
-  const { release, toolsRelease } = await fetchInstallerReleases(workspace, options);
+  const { release, toolsRelease } = await fetchInstallerReleases(workspace, options, describe);
   const architecture = release?.architecture ?? toolsRelease?.architecture;
   if (architecture !== undefined)
-    workspace.report.say(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
+    describe(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
   else if (options.architecture !== undefined)
     workspace.report.warn('--arch has no effect: the installers contain no release');
   for (const { what, hint } of release === undefined ? [] : workspace.engine.versionWarnings(release.version))

@@ -1,10 +1,6 @@
 // Runs the checks that the wizard's questions depend on, and shows their progress.
 
-import { silentReporter, waitOptions } from '../../dir/session.ts';
-import { engineFor } from '../../members/engine/engines.ts';
-import { readLocalEtcd } from '../../members/engine/etcd-tools.ts';
-import { defaultEtcdVersion } from '../../members/engine/etcd-versions.ts';
-import { refuseFlawedEtcd } from '../../members/engine/flawed-etcd.ts';
+import { silentReporter } from '../../dir/session.ts';
 import type { InstallerRelease, ReleaseOptions } from '../../members/packaging/release.ts';
 import { checkNewCluster } from '../../members/runtime/new-cluster.ts';
 import { unusableHostsError } from '../../members/runtime/ssh/connect.ts';
@@ -15,11 +11,13 @@ import { hasHostUpkeep, type Plan } from '../../plan/plan.ts';
 import { publicAddress } from '../../plan/server-addresses.ts';
 import { parseServerList } from '../../plan/server-list.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { usageError } from '../../util/errors/usage.ts';
 import type { Context } from '../cli/command.ts';
 import { ignoreTypeAhead } from '../cli/prompts/ask.ts';
 import type { SetupChecks } from '../cli/prompts/machine-facts.ts';
 import { runsLocally } from '../cli/prompts/offers.ts';
 import { checkLocalMembers } from './local-checks.ts';
+import { checkLocalEtcd } from './local-etcd.ts';
 import { checkOwnCa } from './own-ca.ts';
 
 async function survey(context: Context, servers: string): Promise<readonly ServerFacts[] | WizardError> {
@@ -40,21 +38,6 @@ async function survey(context: Context, servers: string): Promise<readonly Serve
   return failures.length === 0 ? facts : unusableHostsError(failures);
 }
 
-/** Returns the etcd release to install for local members, or undefined if the plan needs none or etcd is installed. */
-export async function missingLocalEtcd(
-  plan: Plan,
-  { etcd = plan.cluster.etcdVersion ?? defaultEtcdVersion }: ReleaseOptions,
-): Promise<string | undefined> {
-  if (!runsLocally(plan)) return undefined;
-  try {
-    await engineFor(plan).executable();
-    return undefined;
-  } catch (error) {
-    if (error instanceof WizardError && error.code === 'engine-missing') return etcd;
-    throw error;
-  }
-}
-
 async function findNodeObstacle(architecture: string | undefined): Promise<string | undefined> {
   const { checkOwnNode } = await import('../../members/packaging/own-platform.ts');
   const { ownArchitecture } = await import('../../members/packaging/platform.ts');
@@ -65,25 +48,28 @@ async function findNodeObstacle(architecture: string | undefined): Promise<strin
 export const withoutPlannedEtcd = ({ cluster }: Plan, release: InstallerRelease): InstallerRelease =>
   release.etcd?.replace(/^v/, '') === cluster.etcdVersion ? { ...release, etcd: undefined } : release;
 
-/** Fetches what the installers will contain. Its messages are left to the step that writes them. */
+/**
+ * Fetches what the installers will contain. Its messages are left to the step that writes them.
+ * @returns The processor of those programs, if there are any.
+ */
 export async function fetchInstallerRelease(
   context: Context,
   plan: Plan,
   release: InstallerRelease,
-): Promise<undefined> {
+): Promise<string | undefined> {
   const { fetchInstallerReleases } = await import('../../operations/deploy/deploy.ts');
   const report = { ...silentReporter, progress: context.terminal.progress };
-  await fetchInstallerReleases({ ...openWorkspace(context, plan), report }, withoutPlannedEtcd(plan, release));
+  const workspace = { ...openWorkspace(context, plan), report };
+  const fetched = await fetchInstallerReleases(workspace, withoutPlannedEtcd(plan, release));
+  const architecture = (fetched.release ?? fetched.toolsRelease)?.architecture;
+  if (architecture !== undefined || release.architecture === undefined) return architecture;
+  throw usageError('--arch has no effect: the installers contain no release', 'omit it');
 }
 
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {
   const { terminal } = context;
-  const etcd = await missingLocalEtcd(plan, release);
-  if (etcd !== undefined) {
-    const { version } = await readLocalEtcd(etcd, waitOptions(context));
-    await refuseFlawedEtcd({ ...context, plan }, version, `use --etcd ${defaultEtcdVersion}, or the included store`);
-  }
   if (runsLocally(plan)) {
+    await checkLocalEtcd(context, plan, release);
     await checkNewCluster({ ...context, plan });
     await checkLocalMembers(plan, context.dir);
     return;
@@ -123,7 +109,12 @@ export function createSetupChecks(context: Context): SetupChecks {
     hasPassed = passes;
     return failure;
   }
+  const architectures = new Map<string, string | undefined>();
+  async function checkRelease(plan: Plan, release: InstallerRelease): Promise<undefined> {
+    architectures.set(JSON.stringify(release), await fetchInstallerRelease(context, plan, release));
+  }
   return {
+    architectureOf: (release) => architectures.get(JSON.stringify(release)),
     survey: (servers) => once(['survey', servers], () => survey(context, servers)),
     preflight: (plan, release) =>
       once(['preflight', plan.cluster, plan.members, hasHostUpkeep(plan), plan.portal?.member, release], () =>
@@ -135,7 +126,7 @@ export function createSetupChecks(context: Context): SetupChecks {
       ),
     installerRelease: (plan, release) =>
       once(['installers', plan.cluster, plan.pki, hasHostUpkeep(plan), plan.portal?.member, release], () =>
-        fetchInstallerRelease(context, plan, release).catch(asFailure).finally(ignoreTypeAhead),
+        checkRelease(plan, release).catch(asFailure).finally(ignoreTypeAhead),
       ),
     findNodeObstacle: (architecture) => once(['node', architecture], () => findNodeObstacle(architecture)),
     forgetFailures() {

@@ -15,6 +15,7 @@ import {
 import { clientUrl, type Plan } from '../../plan/plan.ts';
 import type { Context } from '../cli/command.ts';
 import { exampleCommandLines, exampleUser, kitExampleLines } from '../cli/commands/next-lines.ts';
+import type { Fact } from '../cli/layout.ts';
 import { runsLocally } from '../cli/prompts/offers.ts';
 
 function pointToKit({ terminal, dir }: Context, user: ApplicationUser): void {
@@ -43,8 +44,30 @@ async function printApplicationSettings(context: Context, plan: Plan, user: Appl
   pointToApplicationKits(context, plan);
 }
 
-/** @param firstAdded - The name of a user to connect as. By default, it is the plan's application. */
-export async function printConnectionSettings(context: Context, plan: Plan, firstAdded?: string): Promise<void> {
+/** Says where the settings are. On a small screen, the settings themselves would push the wizard's result away. */
+function referToSettings(context: Context, plan: Plan, user: ApplicationUser): void {
+  const { terminal } = context;
+  terminal.heading(`Connect ${programName(user.application)}, in ${applications[user.application].target}`);
+  pointToApplicationKits(context, plan);
+  if (runsLocally(plan)) terminal.say(`For the paths on this machine, choose "show how to connect" in the menu.`);
+}
+
+/** The members' client URLs, unless they run on this machine. */
+export const endpointFacts = (plan: Plan): readonly Fact[] =>
+  runsLocally(plan) ? [] : [['Endpoints', plan.members.map(clientUrl).join(', ')]];
+
+export interface ConnectionOptions {
+  /** The name of a user to connect as. By default, it is the plan's application. */
+  readonly firstAdded?: string | undefined;
+  /** Whether this follows the result of a set-up, which has listed the endpoints and has to stay on the screen. */
+  readonly followsResult?: boolean;
+}
+
+export async function printConnectionSettings(
+  context: Context,
+  plan: Plan,
+  { firstAdded, followsResult = false }: ConnectionOptions = {},
+): Promise<void> {
   const { terminal, dir } = context;
   const [application] = applicationUsersOf(plan);
   const added = plan.access.users.find(({ name }) => name === firstAdded);
@@ -53,13 +76,14 @@ export async function printConnectionSettings(context: Context, plan: Plan, firs
     plan.members.map(({ host, clientPort }) => currentTransport().socketFor(host, clientPort)),
   );
   const isDirect = sockets.every((socket) => socket === undefined);
-  if (application !== undefined) await printApplicationSettings(context, plan, application);
+  const printSettings = followsResult && terminal.isBrief ? referToSettings : printApplicationSettings;
+  if (application !== undefined) await printSettings(context, plan, application);
   if (added !== undefined)
     terminal.snippet(await kitExampleLines(plan, context, added, isDirect), `Connect as ${added.name}`);
   else if (application === undefined)
     terminal.snippet(await exampleCommandLines(plan, context, isDirect), `Connect as ${user}`);
   if (runsLocally(plan)) return;
-  if (application === undefined) terminal.facts([['Endpoints', plan.members.map(clientUrl).join(', ')]]);
+  if (application === undefined && !followsResult) terminal.facts(endpointFacts(plan));
   const certificate = await readCertificate(join(dir, kitFiles(user).certificate)).catch(() => undefined);
   if (certificate !== undefined) {
     const kit = terminal.path(join(dir, kitFolder(user)));

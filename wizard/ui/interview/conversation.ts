@@ -32,6 +32,7 @@ import { Interview, type InterviewState } from './questions/interview.ts';
 import { otherSetups } from './questions/other-setups.ts';
 import { serverFacts } from './questions/server-questions.ts';
 import type { MenuTask } from './questions/task.ts';
+import { unusedNodeError } from './release-options.ts';
 import { reviewQuestion, summarizeSetup } from './review.ts';
 import { attempt, runUntilDone } from './run-task.ts';
 import { type Setup, setupFromAnswers } from './setup.ts';
@@ -156,7 +157,7 @@ async function createConversation(
 
 function explainKeys({ terminal }: Context): void {
   const back = terminal.plain ? '<' : 'Esc';
-  terminal.heading('Quorate sets up a secured etcd cluster');
+  terminal.heading('Quorate sets up a secured etcd-compatible cluster');
   terminal.say(`Enter accepts the default, ${back} goes back, Ctrl-C quits.\nNothing is changed before you confirm.`);
 }
 
@@ -209,18 +210,14 @@ async function proposeSetup(conversation: Conversation, state: InterviewState): 
 }
 
 /**
- * Finds `--etcd` and `--node` if local members would ignore them. In the wizard this is a warning, because the user can
- * still choose servers. In a script it is an error, because another binary than the named one would run.
+ * Finds `--node` if local members would ignore it. In the wizard this is a warning, because the user can still choose
+ * servers. In a script it is an error, because another binary than the named one would run.
  */
-function findUnusedPrograms({ given, asks }: Conversation, plan: Plan, answers: Answers): readonly string[] {
-  if (!runsLocally(plan)) return [];
-  return (['etcd', 'node'] as const).flatMap((program) => {
-    if (given[program] === undefined || answers[program] !== undefined) return [];
-    const what = `--${program} has no effect: members on this machine use the ${program} that it has`;
-    const instead = program === 'etcd' ? 'write --engine etcd instead' : 'omit --node';
-    if (!asks) throw usageError(what, `${instead}; to use another ${program}, put its folder first in PATH`);
-    return what;
-  });
+function findUnusedNode({ given, asks }: Conversation, plan: Plan): readonly string[] {
+  if (!runsLocally(plan) || given.node === undefined) return [];
+  const refusal = unusedNodeError();
+  if (!asks) throw refusal;
+  return [refusal.message];
 }
 
 async function findWarnings(
@@ -232,7 +229,7 @@ async function findWarnings(
   const obstacle = answers.engine === 'included' ? await imageObstacle(answers, checks) : undefined;
   const ignoresListen = given.listen !== undefined && !runsLocally(plan);
   return [
-    ...findUnusedPrograms(conversation, plan, answers),
+    ...findUnusedNode(conversation, plan),
     ...(obstacle === undefined ? [] : [obstacle]),
     ...(ignoresListen ? ['--listen has no effect: it is for members on this machine'] : []),
     ...(choseFilesOnly(answers) ? await findSharedHosts(plan.members) : []),

@@ -5,6 +5,7 @@ import type { Fact } from '../cli/layout.ts';
 import { type Entry, runPagedEntry } from '../cli/prompts/entries.ts';
 import { backAnswer, describeAnswer, type Prompter, type Question } from '../cli/prompts/question.ts';
 import { hasAnswer } from './questions/answer-edits.ts';
+import { describeDefault } from './questions/edit-questions.ts';
 import type { Change, Interview, InterviewState } from './questions/interview.ts';
 import {
   deletedAnswer,
@@ -75,9 +76,10 @@ export async function addUsers(editing: Editing): Promise<unknown> {
 
 function questionEntry(editing: Editing, question: Question): Entry {
   const { id, message } = question;
+  const { answers } = editing.state;
   return {
     label: message.replace(/:$/, ''),
-    detail: describeAnswer(question, editing.state.answers[id]) || 'default',
+    detail: describeDefault(answers, id) ?? (describeAnswer(question, answers[id]) || 'none'),
     description: '',
     run: () => change(editing, { reopens: (each) => each === id }),
   };
@@ -159,12 +161,13 @@ function userEntries(editing: Editing): readonly Entry[] {
 /** The rows, each with the ids of its questions. The first row has all other questions. */
 const rows = {
   Cluster: undefined,
+  Engine: /^engine$/,
   Members: /^(servers|count|listen|network|port|portalPort|member\d.*|unchecked .*)$/,
   Users: /^(purpose|accessFields)$/,
+  Backups: /backups/i,
+  Programs: /^(etcd.*|node.*|program|arch|installers)$/,
   Certificates: /^(ca|ca[A-Z].*|encryptCa|validity|san|keyType)$/,
   Service: /^(dataDir|settings|unit|pod|fields)$/,
-  Programs: /^(etcd.*|node.*|program|arch|installers)$/,
-  Backups: /backups/i,
 } as const;
 
 const rowOf = (id: string): string => Object.entries(rows).find(([, ids]) => ids?.test(id))?.[0] ?? 'Cluster';
@@ -180,6 +183,7 @@ function listedQuestions({ answered, answers }: InterviewState): readonly Questi
 const topics: Readonly<Record<string, string>> = {
   Service: 'data folder, settings, limits',
   Programs: 'where they come from',
+  Installers: 'none',
 };
 
 /** Describes a row in one line. */
@@ -191,14 +195,15 @@ function describeRow({ answers }: InterviewState, label: string, summary: readon
         .join('; ') || 'only root'
     );
   const [, ...lines] = summary.find(([each]) => each === label) ?? [label];
-  return lines.join(', ') || (topics[label] ?? '');
+  return (label === 'Members' ? lines.join(', ') : lines[0]) ?? topics[label] ?? '';
 }
 
 /** Lets the user select a row of the summary, and change one of its answers. */
 export function changeSomething(editing: Editing, summary: readonly Fact[]): Promise<unknown> {
   const { prompter, state } = editing;
-  const rowEntries = Object.keys(rows).flatMap((label): readonly Entry[] => {
-    const questions = listedQuestions(state).filter(({ id }) => rowOf(id) === label);
+  const rowEntries = Object.keys(rows).flatMap((row): readonly Entry[] => {
+    const label = row === 'Programs' && state.answers.installers !== undefined ? 'Installers' : row;
+    const questions = listedQuestions(state).filter(({ id }) => rowOf(id) === row);
     const entries = [
       ...(label === 'Users' ? userEntries(editing) : []),
       ...questions.map((question) => questionEntry(editing, question)),

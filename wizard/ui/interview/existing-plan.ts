@@ -10,9 +10,11 @@ import { isFilesOnly, type Plan } from '../../plan/plan.ts';
 import { parseServerList } from '../../plan/server-list.ts';
 import type { Context } from '../cli/command.ts';
 import { readSuppliedCa } from '../cli/commands/cert/supplied-ca.ts';
+import { canDeployOverSsh } from '../cli/prompts/offers.ts';
 import type { Answers } from '../cli/prompts/question.ts';
 import { planDiffers } from './create.ts';
 import { answersFromOptions, applyEditOptions, type InitOptions } from './given-answers.ts';
+import { applyReleaseOptions } from './release-options.ts';
 
 function matchesAnswers(plan: Plan, answers: Answers): boolean {
   const [first] = plan.members;
@@ -42,6 +44,10 @@ function matchesServers({ cluster, members }: Plan, { servers, run = 'local' }: 
   );
 }
 
+/** Whether the plan already has what it would record of `--etcd`. Hosts over SSH get the release from `deploy`. */
+const matchesRelease = (plan: Plan, given: InitOptions): boolean =>
+  canDeployOverSsh(plan) || isDeepStrictEqual(applyReleaseOptions(plan, given).plan.cluster, plan.cluster);
+
 async function matchesCa(context: Context, { caCert, caKey }: InitOptions): Promise<boolean> {
   if (caCert === undefined) return true;
   const { certificates } = await readSuppliedCa(context, caCert, { key: caKey });
@@ -55,6 +61,7 @@ export async function requireSamePlan(context: Context, given: InitOptions, plan
   const isSame =
     matchesAnswers(plan, answers) &&
     matchesServers(plan, answers) &&
+    matchesRelease(plan, given) &&
     isDeepStrictEqual(applyEditOptions(plan, given).plan, plan) &&
     (await matchesCa(context, given));
   if (!isSame) throw planDiffers(context.dir, 'these arguments');

@@ -6,6 +6,7 @@ import { computePendingSteps, stepSummary } from '../../artifacts/apply.ts';
 import { fitPlanToCa } from '../../certificates/ca.ts';
 import { readDirKeyType } from '../../dir/key-type.ts';
 import { planFile } from '../../dir/layout.ts';
+import { type ReleaseOptions, releaseWords } from '../../members/packaging/release.ts';
 import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { printPendingAccess } from '../../operations/credentials/pending-access.ts';
@@ -31,8 +32,10 @@ import {
 } from './create.ts';
 import { applyEditOptions, hasEditOptions, type InitOptions } from './given-answers.ts';
 import { installOnServers, startOnThisMachine } from './install.ts';
+import { checkLocalEtcd, installMissingEtcd } from './local-etcd.ts';
 import { summarizePlan } from './questions/summary.ts';
-import { concludeWrittenFiles, prepareInstallers } from './written-files.ts';
+import { applyReleaseOptions } from './release-options.ts';
+import { concludeWrittenFiles, prepareInstallers, type WrittenFiles } from './written-files.ts';
 
 const stdin = '-';
 
@@ -50,24 +53,31 @@ async function readAnswersFile(file: string, dir: string): Promise<ParsedPlan> {
   return parsePlanText(text, file === stdin ? 'stdin' : file, await readDirKeyType(dir));
 }
 
+interface Chosen {
+  readonly plan: Plan;
+  /** The programs to install. */
+  readonly release: ReleaseOptions;
+}
+
 /**
  * Selects the plan from `--answers`, the existing plan, or the default plan, in that order. Only the default plan is
  * moved to free ports, because an existing cluster's ports may be in use by its own members.
  */
-async function choosePlan({ terminal, dir }: Context, given: InitOptions, existing: Plan | undefined): Promise<Plan> {
+async function choosePlan({ terminal, dir }: Context, given: InitOptions, existing: Plan | undefined): Promise<Chosen> {
   const file = given.answers;
   if (file === undefined) {
     if (existing !== undefined) terminal.say(`using the existing plan ${join(dir, planFile)}`);
-    return existing ?? withFreePorts(defaultPlan, probePort, terminal.say);
+    return { plan: existing ?? (await withFreePorts(defaultPlan, probePort, terminal.say)), release: {} };
   }
   const read = await readAnswersFile(file, dir);
   const { plan: answered, warnings } = hasEditOptions(given) ? applyEditOptions(read.plan, given) : read;
-  const plan = await fitPlanToCa(dir, answered);
+  const { plan: withRelease, release } = applyReleaseOptions(answered, given);
+  const plan = await fitPlanToCa(dir, withRelease);
   for (const warning of warnings) printPlanFinding(terminal, warning);
   if (existing !== undefined && listEditedFields(existing, plan).length > 0)
     throw planDiffers(dir, file === '-' ? 'the answers on stdin' : file);
   if (existing === undefined && runsLocally(plan)) await checkPorts(plan.members);
-  return plan;
+  return { plan, release };
 }
 
 /** Asks for confirmation if any files have to be written, and throws `cancelled` if the user declines. */
@@ -94,14 +104,24 @@ export async function initFromPlan(
 ): Promise<ExitCode> {
   const { terminal, passphrases } = context;
   const isNew = existing === undefined;
-  const chosen = await choosePlan(context, given, existing);
+  const { plan: chosen, release } = await choosePlan(context, given, existing);
+  const installsEtcd = runsLocally(chosen) && release.etcd !== undefined;
+  if (installsEtcd) await checkLocalEtcd(context, chosen, release);
   if (isNew && hasEditOptions(given)) await refuseUnusableInputs(context, chosen);
-  const installers = await prepareInstallers(context, given, chosen);
+  const prepared = await prepareInstallers(context, given, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
   if (isNew) terminal.facts(summarizePlan(chosen));
   if (!shouldEncryptCaKey(chosen)) passphrases.stopAskingForNew();
   if (asks) await confirmPlan(context, chosen, isNew);
+  if (installsEtcd) await installMissingEtcd(context, chosen, release);
   const plan = await writeFolder(context, chosen, { isNew });
+  return concludePlan(context, plan, { isNew, release, ...prepared }, asks);
+}
+
+/** Starts or installs the members once the files are written, or says how to do that. */
+async function concludePlan(context: Context, plan: Plan, written: WrittenFiles, asks: boolean): Promise<ExitCode> {
+  const { terminal } = context;
+  const { isNew, release = {} } = written;
   if (runsLocally(plan)) {
     announceFolder(context, isNew);
     await startOnThisMachine(context, plan, terminal.isOnScreen ? {} : { printConnection: printExampleCommands });
@@ -111,8 +131,8 @@ export async function initFromPlan(
   const question = `Install on ${pluralize(plan.members.length, 'host')} now, as root, and schedule renewal?`;
   if (asks && canDeployOverSsh(plan) && (await confirm(question))) {
     announceFolder(context, isNew);
-    return installOnServers(context, plan, [], asks);
+    return installOnServers(context, plan, releaseWords(release), asks);
   }
-  await concludeWrittenFiles(context, plan, { isNew, installers });
+  await concludeWrittenFiles(context, plan, written);
   return exitCodes.done;
 }

@@ -7,6 +7,7 @@ import { editedValue, parseAssignment, splitAssignments } from '../../plan/field
 import { type ParsedPlan, parsePlan } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { parseServerList } from '../../plan/server-list.ts';
+import { accountField } from '../../plan/service-account.ts';
 import { describeReplacedEdits, firstMistake } from '../../plan/typed-edits.ts';
 import { runModes } from '../../plan/values.ts';
 import { WizardError } from '../../util/errors/errors.ts';
@@ -15,12 +16,16 @@ import { usageError } from '../../util/errors/usage.ts';
 import type { Options } from '../cli/catalogue/options.ts';
 import { splitListenOption } from '../cli/listen-option.ts';
 import type { Answers } from '../cli/prompts/question.ts';
-import { applyAnswerEdits } from './questions/answer-edits.ts';
+import { applyAnswerEdits, refuseUnusedEdits } from './questions/answer-edits.ts';
+import { etcdFileForPodsError } from './release-options.ts';
 
-export type InitOptions = Omit<Options<'init'>, 'etcd'> & { readonly etcd?: string | undefined };
+export type InitOptions = Omit<Options<'init'>, 'etcd' | 'serviceUser'> & { readonly etcd?: string | undefined };
 
-/** Replaces `--etcd` without a value by `--engine etcd`. */
-export function readInitOptions({ etcd, ...others }: Options<'init'>): InitOptions {
+/** Replaces `--etcd` without a value by `--engine etcd`, and `--service-user` by `--set`. */
+export function readInitOptions({ etcd, serviceUser, ...rest }: Options<'init'>): InitOptions {
+  if (serviceUser === '') throw usageError('--service-user is empty', 'give it a value, or omit it');
+  const account = `${accountField}=${serviceUser}`;
+  const others = serviceUser === undefined ? rest : { ...rest, set: [account, ...(rest.set ?? [])] };
   if (etcd !== undefined && others.engine === 'included') throw usageError('--etcd needs --engine etcd');
   return etcd === true ? { engine: 'etcd', ...others } : { ...others, etcd };
 }
@@ -73,6 +78,7 @@ const sshWords = (given: InitOptions): readonly string[] =>
 
 function placementAnswers(given: InitOptions): Answers {
   const { hosts = [], filesOnly = clusterField(given, 'filesOnly') === true, staticPods } = given;
+  if (given.statefulset) return { run: 'statefulset' };
   const run = staticPods ? 'static-pod' : clusterField(given, 'run');
   if (run === 'external')
     throw usageError(
@@ -138,9 +144,12 @@ export const hasEditOptions = (given: InitOptions): boolean => Object.keys(editA
 
 /** Applies `--set` and its shorthand options, such as `--san`, to a complete plan, and validates the result. */
 export function applyEditOptions(plan: Plan, given: InitOptions): ParsedPlan {
-  const edited = applyAnswerEdits(plan, { ...editAnswers(given), run: plan.cluster.run });
+  const answers = { ...editAnswers(given), run: plan.cluster.run };
+  const edited = applyAnswerEdits(plan, answers);
   try {
-    return parsePlan(edited, 'the options');
+    const parsed = parsePlan(edited, 'the options');
+    refuseUnusedEdits(parsed, answers);
+    return parsed;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;
     const { what, hint } = firstMistake(error);
@@ -161,13 +170,15 @@ function refuseIneffective(given: InitOptions): void {
     '--port': port,
     '--ca-cert': caCert,
     '--arch': given.arch,
+    '--etcd': given.etcd,
+    '--node': given.node,
   };
   for (const [flag, value] of Object.entries(values))
     if (value === '') throw usageError(`${flag} is empty`, 'give it a value, or omit it');
   if (caKey !== undefined && caCert === undefined)
     throw usageError('--ca-key needs --ca-cert', "add the CA's certificate: --ca-cert FILE");
   const { installers, etcd, node, ...withoutRelease } = others;
-  if (given.answers !== undefined && Object.keys(answersFromOptions(installers ? withoutRelease : others)).length > 0)
+  if (given.answers !== undefined && Object.keys(answersFromOptions(withoutRelease)).length > 0)
     throw usageError('--answers excludes hosts and other answers', 'put them in the file, or use --set');
   if (listen !== undefined && placementAnswers(given).run !== 'local')
     throw usageError(
@@ -178,7 +189,7 @@ function refuseIneffective(given: InitOptions): void {
 
 /** Rejects `--installers` without written files, and the options of installers without `--installers`. */
 function refuseInstallerMixtures(given: InitOptions): void {
-  const { installers, filesOnly, staticPods, etcd, node, program, arch } = given;
+  const { installers, filesOnly, etcd, node, program, arch } = given;
   const hasEtcdFile = etcd !== undefined && !isVersion(etcd);
   if (installers !== true) {
     if ((program ?? arch) !== undefined)
@@ -191,8 +202,28 @@ function refuseInstallerMixtures(given: InitOptions): void {
     throw usageError('--installers needs --files-only', command('init HOST… --files-only --installers'));
   if (program !== undefined && node !== undefined)
     throw usageError('the file of --program has its Node.js', 'omit --node');
-  if (staticPods && hasEtcdFile)
-    throw usageError('static pods get etcd from an image', 'name a version with --etcd, or set cluster.image');
+}
+
+/** Rejects the options for hosts together with a StatefulSet, and files for programs that pods get from an image. */
+function refusePodMixtures(given: InitOptions): void {
+  const { hosts = [], filesOnly, staticPods, statefulset, installers, etcd, node } = given;
+  const ofHosts = {
+    hosts: hosts.length > 0,
+    '--files-only': filesOnly,
+    '--static-pods': staticPods,
+    '--installers': installers,
+  };
+  const [other] = Object.entries(ofHosts).find(([, isGiven]) => isGiven) ?? [];
+  if (statefulset && other !== undefined)
+    throw usageError(
+      `--statefulset excludes ${other}`,
+      'Kubernetes places the members, and init only writes manifests; --members sets their number',
+    );
+  if (statefulset && (clusterField(given, 'run') ?? 'statefulset') !== 'statefulset')
+    throw usageError('--statefulset contradicts cluster.run', 'omit one of them');
+  const isStatefulSet = placementAnswers(given).run === 'statefulset';
+  if ((staticPods || isStatefulSet) && etcd !== undefined && !isVersion(etcd)) throw etcdFileForPodsError();
+  if (isStatefulSet && node !== undefined) throw usageError('--node has no effect on a StatefulSet', 'omit it');
 }
 
 /**
@@ -204,6 +235,7 @@ export function refuseMixtures(given: InitOptions, asks: boolean): void {
   const { hosts = [], filesOnly, staticPods, members, etcd } = given;
   if (etcd !== undefined && clusterField(given, 'etcdPath') !== undefined)
     throw usageError('--etcd installs an etcd, and cluster.etcdPath names one that the hosts have', 'omit one of them');
+  refusePodMixtures(given);
   refuseInstallerMixtures(given);
   if ((filesOnly || staticPods) && hosts.length === 0 && !asks) {
     const options = [...(filesOnly ? ['--files-only'] : []), ...(staticPods ? ['--static-pods'] : [])];

@@ -19,7 +19,7 @@ import type { Context } from '../cli/command.ts';
 import { suggestUpkeep } from '../cli/commands/next-lines.ts';
 import { confirm } from '../cli/prompts/ask.ts';
 import { printSummary } from '../cli/result.ts';
-import { printConnectionSettings } from './connection-settings.ts';
+import { endpointFacts, printConnectionSettings } from './connection-settings.ts';
 import { kitFacts } from './kit-facts.ts';
 import { attempt } from './run-task.ts';
 
@@ -47,7 +47,7 @@ export async function startOnThisMachine(
   const { started, summary, isHealthy } = await startLocalCluster(workspace);
   if (portal !== undefined && !(await isBackgroundPortalAlive(context.dir))) await startPortal(workspace, portal);
   printSummary(context.terminal, { headline: summary, isDone: isHealthy, facts: await kitFacts(context, plan) });
-  await printConnection(context, plan, firstAdded);
+  await printConnection(context, plan, { firstAdded, followsResult: true });
   await suggestNextUser(context);
   await suggestUpkeep(context, plan, started);
   context.terminal.next('stop it', command('down'));
@@ -89,11 +89,11 @@ export async function concludeInstallation(context: Context, plan: Plan, firstAd
   const { enabled } = await withRootClient(plan, dirState, (client) => client.auth.status({ signal: context.signal }));
   printSummary(terminal, {
     headline: `${cluster.name} is running${as}, with mutual TLS${enabled ? ' and access control' : ''}`,
-    facts: await kitFacts(context, plan),
+    facts: [...endpointFacts(plan), ...(await kitFacts(context, plan))],
   });
   if (!isLongLived(plan)) await setUpRenewal(context, plan);
   else if (!hasHostUpkeep(plan)) terminal.next('for daily backups', command('upkeep --install'));
-  await printConnectionSettings(context, plan, firstAdded);
+  await printConnectionSettings(context, plan, { firstAdded, followsResult: true });
   if (plan.admins === undefined) {
     const [archive, parent, folder] = [`${cluster.name}-folder.tar.gz`, dirname(dir), basename(dir)].map(
       quoteShellIfNeeded,

@@ -5,6 +5,12 @@ import type { DoctorFinding } from '../../doctor/finding.ts';
 import { openWorkspace } from '../../members/workspace.ts';
 import { observeHealth } from '../../operations/health/observe.ts';
 import { findProblems } from '../../operations/health/problems.ts';
+import {
+  describeLocalBackups,
+  type ListedBackup,
+  latestFirst,
+  listHostBackups,
+} from '../../operations/recovery/backup-locations.ts';
 import { hasSystemd } from '../../operations/timer/timer.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { isLongLived } from '../../plan/validity.ts';
@@ -20,10 +26,24 @@ import type { Terminal } from '../cli/terminal.ts';
 import { printConnectionSettings } from './connection-settings.ts';
 import { concludeInstallation, setUpRenewal } from './install.ts';
 import { installersTask } from './questions/installers-task.ts';
+import { restoreTask, restoreTaskId } from './questions/restore-task.ts';
 import type { MenuTask } from './questions/task.ts';
 import { scheduleTask, settingsGroup, statusTask, type TaskGroup, taskGroups } from './questions/tasks.ts';
 import { awaitsInstallers, installTask, problemLines, stateLine, suggestTasks } from './questions/unfinished.ts';
 import { attempt, runCommands } from './run-task.ts';
+
+/** Lists the backups for the restore. A failure leaves the list empty, because the user can still name a file. */
+async function listBackups(context: Context, plan: Plan): Promise<readonly ListedBackup[]> {
+  const { terminal } = context;
+  const workspace = openWorkspace(context, plan);
+  const found = await attempt(context, async () => {
+    terminal.progress('listing the backups');
+    const { backups, unreachable } = await listHostBackups(workspace);
+    for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
+    return latestFirst([...(await describeLocalBackups(workspace)), ...backups]);
+  });
+  return found ?? [];
+}
 
 function taskEntry(context: Context, form: Form, plan: Plan, task: MenuTask): Entry {
   const perform = async (commands: readonly Words[]): Promise<void> => {
@@ -35,7 +55,8 @@ function taskEntry(context: Context, form: Form, plan: Plan, task: MenuTask): En
     label: task.label,
     description: task.description,
     async run() {
-      const commands = await askForCommands(task, { terminal: context.terminal, form });
+      const dialogue = task.id === restoreTaskId ? restoreTask(await listBackups(context, plan)) : task;
+      const commands = await askForCommands(dialogue, { terminal: context.terminal, form });
       return commands === backAnswer ? commands : attempt(context, () => perform(commands));
     },
   };

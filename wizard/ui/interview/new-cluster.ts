@@ -1,7 +1,5 @@
 // `quorate init` with the wizard's questions, or with answers from the command line.
 
-import { waitOptions } from '../../dir/session.ts';
-import { installEtcdTools } from '../../members/engine/etcd-tools.ts';
 import { releaseWords } from '../../members/packaging/release.ts';
 import { checkPorts, probePort, withFreePorts } from '../../members/runtime/ports.ts';
 import { isFilesOnly, type Plan } from '../../plan/plan.ts';
@@ -9,13 +7,13 @@ import { type ExitCode, exitCodes, WizardError } from '../../util/errors/errors.
 import { parseReleaseOptions } from '../cli/catalogue/options.ts';
 import type { Context } from '../cli/command.ts';
 import { runsLocally } from '../cli/prompts/offers.ts';
-import { missingLocalEtcd } from './checks.ts';
 import { interviewForSetup } from './conversation.ts';
 import { announceFolder, nothingWritten, previewFolder, refuseUnusableInputs, writeFolder } from './create.ts';
 import { requireSamePlan } from './existing-plan.ts';
 import type { InitOptions } from './given-answers.ts';
 import { installOnServers, startOnThisMachine } from './install.ts';
 import { checkPortalPort } from './local-checks.ts';
+import { installMissingEtcd } from './local-etcd.ts';
 import { importChosenCa } from './own-ca.ts';
 import type { Setup } from './setup.ts';
 import { concludeWrittenFiles, prepareInstallers } from './written-files.ts';
@@ -48,17 +46,15 @@ async function settlePorts({ terminal }: Context, { plan, hasChosenPorts }: Setu
 export async function setUpNewCluster(context: Context, given: InitOptions, asks: boolean): Promise<ExitCode> {
   const setup = await decide(context, given, asks);
   if (typeof setup === 'number') return setup;
-  const { passwords, release, installers, starts } = setup;
+  const { passwords, release, installers, architecture, starts } = setup;
   const chosen = runsLocally(setup.plan) ? await settlePorts(context, setup) : setup.plan;
   await refuseUnusableInputs(context, chosen);
   if (given.dryRun === true) return previewFolder(context, chosen);
-  const etcd = await missingLocalEtcd(chosen, release);
-  if (etcd !== undefined)
-    context.terminal.done(`installed etcd in ${await installEtcdTools(etcd, waitOptions(context))}`);
+  await installMissingEtcd(context, chosen, release);
   if (setup.ca !== undefined) await importChosenCa(context, setup.ca);
   const plan = await writeFolder(context, chosen, { isNew: true, passwords });
   if (starts) announceFolder(context, true);
-  if (!starts) await concludeWrittenFiles(context, plan, { isNew: true, release, installers });
+  if (!starts) await concludeWrittenFiles(context, plan, { isNew: true, release, installers, architecture });
   else if (runsLocally(plan))
     await startOnThisMachine(context, plan, {
       portal: setup.startsPortal ? plan.portal : undefined,
@@ -73,10 +69,10 @@ export async function resumeSetup(context: Context, given: InitOptions, plan: Pl
   await requireSamePlan(context, given, plan);
   if (given.dryRun === true) return previewFolder(context, plan);
   context.passphrases.stopAskingForNew();
-  const installers = await prepareInstallers(context, given, plan);
+  const prepared = await prepareInstallers(context, given, plan);
   await writeFolder(context, plan, { isNew: false });
   if (isFilesOnly(plan) || plan.cluster.run === 'statefulset') {
-    await concludeWrittenFiles(context, plan, { isNew: false, installers });
+    await concludeWrittenFiles(context, plan, { isNew: false, ...prepared });
     return exitCodes.done;
   }
   announceFolder(context, false);

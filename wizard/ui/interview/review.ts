@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Certificate, dayMs, readCertificates } from '#pki';
 import { pkiFolder } from '../../dir/layout.ts';
 import { type FieldEdit, formatFieldEdit } from '../../plan/field-edits.ts';
-import { type Plan, plannedEtcdPath, portalUrl } from '../../plan/plan.ts';
+import { localEtcdPath, type Plan, plannedEtcdPath, portalUrl } from '../../plan/plan.ts';
 import { defaultPki } from '../../plan/values.ts';
 import { escapeInvisible, pluralize } from '../../util/format.ts';
 import type { Context } from '../cli/command.ts';
@@ -17,8 +17,8 @@ import type { Setup } from './setup.ts';
 /** The choice that switches to the other engine, whose name is its value. */
 const otherEngineChoice = ({ cluster }: Plan): ChoiceRow =>
   cluster.engine === 'included'
-    ? ['etcd', 'Use etcd', "instead of the included store, which is Quorate's own etcd-compatible server"]
-    : ['included', 'Use the included store', "Quorate's own etcd-compatible server; nothing else to install"];
+    ? ['etcd', 'Use etcd instead', 'the members then run etcd itself, and not the included store']
+    : ['included', 'Use the included store instead', "Quorate's own etcd-compatible server; nothing else to install"];
 
 export function reviewQuestion({ plan, starts, installers }: Setup): Question {
   const [verb, how] = runsLocally(plan) ? ['Start', 'starts the members'] : ['Install', 'installs the members as root'];
@@ -53,29 +53,35 @@ async function findExistingCa({ ca }: Setup, dir: string): Promise<ExistingCa | 
 
 function describeCa({ encryptsCa }: Setup, ca: ExistingCa | undefined): string {
   if (ca !== undefined) return `CA ${escapeInvisible(ca.certificates[0].commonName)}, ${ca.origin}`;
-  return `own CA, ${encryptsCa ? 'with a' : 'no'} passphrase`;
+  return `new CA, ${encryptsCa ? 'with a' : 'no'} passphrase`;
 }
 
 function describeValidity({ pki }: Plan, ca: ExistingCa | undefined, now: Date): string {
   const { longLived, caDays, certDays } = pki;
-  const period = certDays === defaultPki.certDays ? 'a year' : pluralize(certDays, 'day');
+  const period = certDays === defaultPki.certDays ? '1 year' : pluralize(certDays, 'day');
   const end = Math.min(+now + caDays * dayMs, ...(ca?.certificates.map(({ notAfter }) => +notAfter) ?? []));
   const day = new Date(end).toISOString().slice(0, 10);
   // No certificate outlasts its CA.
   if (end < +now + (certDays - 1) * dayMs) return `valid until ${day}, when the CA expires`;
-  return longLived ? `valid until ${day}; people's last ${period}` : `valid for ${period}`;
+  return longLived ? `members and applications: until ${day}; people: ${period}` : `valid for ${period}`;
 }
+
+export const describePlatform = (architecture: string | undefined): string =>
+  architecture === undefined ? '' : `, for Linux on ${architecture}`;
 
 const describeNode = (source: string): string =>
   source === process.execPath ? "this machine's Node.js" : `Node.js ${source}`;
 
 /** Lists the sources of the servers' programs that the user has chosen. */
-function programFacts({ plan, release, installers }: Setup): readonly Fact[] {
+function programFacts({ plan, release, installers, architecture }: Setup): readonly Fact[] {
   const { etcd, node, program } = installers ?? release;
   const path = plannedEtcdPath(plan);
-  const sources = [path && `the servers' own ${path}`, etcd && `etcd ${etcd}`, node && describeNode(node), program];
+  const source = etcd ?? localEtcdPath(plan);
+  const sources = [path && `the servers' own ${path}`, source && `etcd ${source}`, node && describeNode(node), program];
   const line = escapeInvisible(sources.filter(Boolean).join('; '));
-  return line === '' ? [] : [['Programs', line]];
+  if (installers === undefined) return line === '' ? [] : [['Programs', line]];
+  const scripts = `a script that installs each server${describePlatform(architecture)}`;
+  return [['Installers', scripts, ...(line === '' ? [] : [`with ${line}`])]];
 }
 
 /** The most plan edits that the summary lists. More would scroll it off the screen. */
@@ -99,7 +105,7 @@ export async function summarizeSetup(
     ...summarizePlan(plan),
     ...portal,
     ...programFacts(setup),
-    ['Certificates', `${describeCa(setup, ca)}; ${describeValidity(plan, ca, now())}`],
+    ['Certificates', describeCa(setup, ca), describeValidity(plan, ca, now())],
     ...editFacts(edits),
     ['Folder', dir],
   ];

@@ -20,6 +20,8 @@ export interface Setup {
   readonly release: ReleaseOptions;
   /** What the installers contain. Undefined if none are written. */
   readonly installers: InstallerRelease | undefined;
+  /** The processor that the installers are for. Undefined if they contain no program. */
+  readonly architecture: string | undefined;
   readonly encryptsCa: boolean;
   /** The user's own CA, which is imported. Undefined if none was supplied. */
   readonly ca: SuppliedCa | undefined;
@@ -35,11 +37,13 @@ export interface Setup {
 
 export async function setupFromAnswers(plan: Plan, answers: Answers, checks: SetupChecks): Promise<Setup> {
   const wereServersChecked = answers[uncheckedId(answers)] === undefined;
+  const installers = installersFromAnswers(answers);
   return {
     plan,
     passwords: chosenPasswords(answers),
     release: releaseFromAnswers(answers),
-    installers: installersFromAnswers(answers),
+    installers,
+    architecture: installers && checks.architectureOf(installers),
     encryptsCa: answers.encryptCa === true,
     starts: runsLocally(plan) || (canDeployOverSsh(plan) && wereServersChecked),
     startsPortal: isReachable(answers),

@@ -22,6 +22,7 @@ import { describeFolder } from './create.ts';
 import type { InitOptions } from './given-answers.ts';
 import { suggestCopyingInstallers } from './installer-lines.ts';
 import { kitFacts } from './kit-facts.ts';
+import { describePlatform } from './review.ts';
 
 const labelsByExtension: Readonly<Record<string, string>> = {
   '.service': 'Unit',
@@ -39,20 +40,19 @@ function mainFilesOf({ terminal, dir }: Context, plan: Plan): readonly Fact[] {
 }
 
 /**
- * Returns what `--installers` asks for, and fetches it, so that a failure comes before anything is written. Undefined
+ * Returns what `--installers` asks for, and fetches it, so that a failure comes before anything is written. Empty
  * without that option.
  */
 export async function prepareInstallers(
   context: Context,
   given: InitOptions,
   plan: Plan,
-): Promise<InstallerRelease | undefined> {
-  if (given.installers !== true) return undefined;
+): Promise<Pick<WrittenFiles, 'installers' | 'architecture'>> {
+  if (given.installers !== true) return {};
   if (!isFilesOnly(plan))
     throw usageError('--installers is for a plan with cluster.filesOnly', 'omit it, or set that field to true');
-  const release = parseInstallerOptions(given);
-  await fetchInstallerRelease(context, plan, release);
-  return release;
+  const installers = parseInstallerOptions(given);
+  return { installers, architecture: await fetchInstallerRelease(context, plan, installers) };
 }
 
 export interface WrittenFiles {
@@ -62,6 +62,8 @@ export interface WrittenFiles {
   readonly release?: ReleaseOptions;
   /** What the installers contain. None are written without it. */
   readonly installers?: InstallerRelease | undefined;
+  /** The processor that the installers are for. */
+  readonly architecture?: string | undefined;
 }
 
 function headlineOf(context: Context, { members }: Plan, { isNew, installers }: WrittenFiles): string {
@@ -83,31 +85,31 @@ function describeHostEtcd(plan: Plan, installers: InstallerRelease | undefined):
 
 async function concludeFilesOnly(context: Context, plan: Plan, written: WrittenFiles): Promise<void> {
   const { terminal, dir, dirState } = context;
-  const { installers } = written;
+  const { installers, architecture } = written;
   const workspace = openWorkspace(context, plan);
   const folder = join(dir, membersFolder);
   if (installers !== undefined) {
     const { writeInstallers } = await import('../../operations/deploy/deploy.ts');
     terminal.progress('writing the installers');
-    await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers));
+    // The result names the processor, and a checksum is a detail.
+    await writeInstallers(workspace, plan.members, folder, withoutPlannedEtcd(plan, installers), terminal.detail);
   }
   pointToApplicationKits(context, await withoutWithheldKits(plan, dirState));
   await warnOfOutdatedInstallers(terminal, dirState);
   if (installers !== undefined && written.isNew) suggestCopyingInstallers(context, plan, folder);
   else await suggestInstallation(terminal, workspace);
-  const notes = [...describeHostEtcd(plan, installers)];
-  if (hasHostUpkeep(plan)) notes.push("each host saves backups, and holds a key of the store's root user for that");
-  else terminal.next('schedule backups', command('upkeep --install'));
+  if (!hasHostUpkeep(plan)) terminal.next('schedule backups', command('upkeep --install'));
+  const scripts = terminal.path(join(folder, 'install-NAME.sh')) + describePlatform(architecture);
   const guide = join(dir, installGuideFile);
   printSummary(terminal, {
     headline: headlineOf(context, plan, written),
     facts: [
       ...mainFilesOf(context, plan),
-      ...(installers === undefined ? [] : [['Installers', terminal.path(join(folder, 'install-NAME.sh'))] as const]),
+      ...(installers === undefined ? [] : [['Installers', scripts] as const]),
       ['Guide', terminal.path(guide)],
       ...(await kitFacts(context, plan)),
     ],
-    notes,
+    notes: describeHostEtcd(plan, installers),
   });
   terminal.resultForScripts(`cat ${quoteShellIfNeeded(guide)}`);
 }

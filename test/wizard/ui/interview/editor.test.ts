@@ -6,7 +6,7 @@ import { changeSomething } from '../../../../wizard/ui/interview/editor.ts';
 import { planFromAnswers } from '../../../../wizard/ui/interview/questions/answers.ts';
 import type { Change } from '../../../../wizard/ui/interview/questions/interview.ts';
 import { chosenPasswords, firstAddedUser } from '../../../../wizard/ui/interview/questions/user-groups.ts';
-import { afterVisits, type Visit } from './scripted.ts';
+import { afterVisits, replying, type Visit } from './scripted.ts';
 
 /** A line for each role and user, with all their fields. */
 function linesOf({ roles, users }: Plan['access']): readonly string[] {
@@ -196,7 +196,8 @@ for (const given of setups)
       async ask(question) {
         if (question.kind !== 'choice') return t.fail(question.message);
         const { choices } = question;
-        t.true(choices.length <= maxEntries, question.message);
+        t.true(choices.length <= maxEntries + 1, question.message);
+        t.is(choices.at(-1)?.label, 'Go back');
         const at = visited.get(choices) ?? 0;
         visited.set(choices, at + 1);
         return choices[at]?.value ?? backAnswer;
@@ -219,3 +220,30 @@ for (const given of setups)
       given.port === undefined ? ['port', 'accessFields'] : ['accessFields'],
     );
   });
+
+for (const [given, expected] of [
+  [{ run: 'local' }, /Data folder: data\/NAME, .*Key type: ecdsa-p384/s],
+  [{ run: 'files', servers: 'a', engine: 'etcd' }, /Data folder: \/var\/lib\/etcd\n.*unit: no limit on memory/s],
+  [{ run: 'files', servers: 'a', fields: 'MemoryMax=4G keyType=rsa-2048' }, /unit: MemoryMax=4G\n.*type: rsa-2048/s],
+] as const)
+  test(`"Change something" shows the values that apply: ${JSON.stringify(given)}`, async (t) => {
+    const state = await afterVisits([], given);
+    const user = replying(['Service', 'Go back', 'Certificates', 'Go back', 'Go back']);
+    const interview = { change: async (): Promise<boolean> => t.fail('changed an answer') };
+    t.is(await changeSomething({ prompter: user, interview, state }, []), backAnswer);
+    const lines = user.asked.flatMap((question) => (question.kind === 'choice' ? question.choices : []));
+    const shown = lines.map(({ label, detail }) => `${label}: ${detail}`).join('\n');
+    t.regex(shown, expected);
+    t.notRegex(shown, /: default$/m);
+  });
+
+test('no reading is offered once everything can be read', async (t) => {
+  await t.throwsAsync(afterVisits([['add', 'ann', 'read everything', 'read a prefix']]), {
+    message: /no read a prefix/,
+  });
+  const { answers } = await afterVisits([['add', 'ann', 'read everything', 'write a prefix', '/a/', 'no', '', '']]);
+  t.deepEqual(planFromAnswers(answers).plan.access.roles[0]?.permissions, [
+    { access: 'read', prefix: '' },
+    { access: 'write', prefix: '/a/' },
+  ]);
+});

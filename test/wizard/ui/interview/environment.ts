@@ -17,12 +17,13 @@ export const factsOf = (text: string): readonly ServerFacts[] =>
 /** The inputs of the questions, on a machine where every check passes. test/servers/ runs the real checks. */
 export const environmentWith = (checks: Partial<SetupChecks> = {}): InterviewEnvironment => ({
   probe: async () => undefined,
-  observed: { hasSystemd: false, hasEtcd: false },
+  observed: { hasSystemd: false },
   checks: {
     survey: async (text) => factsOf(text),
     preflight: async () => undefined,
     ownCa: () => Promise.reject(new Error('no CA files in this test')),
     installerRelease: async () => undefined,
+    architectureOf: () => undefined,
     findNodeObstacle: async () => undefined,
     forgetFailures: () => {},
     ...checks,

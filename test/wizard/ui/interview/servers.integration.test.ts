@@ -158,13 +158,13 @@ test('a user who cannot build the image is offered etcd, and a script keeps its 
 });
 
 test('"Only write the files" after a failed login gives a plan that needs no deployment', async (t) => {
-  const { plan } = await interview(['systemd', 'etcd', 'db', 'files', 'none'], {
+  const { plan } = await interview(['systemd', 'etcd', 'db', 'files'], {
     survey: async () => new WizardError('host-failed', 'refused'),
   });
-  t.like(plan, { cluster: { name: 'main', filesOnly: true }, upkeep: undefined });
+  t.like(plan, { cluster: { name: 'main', filesOnly: true }, upkeep: { onHosts: true } });
 });
 
-const forFiles = ['files', 'systemd', 'etcd', '10.0.0.1'];
+const forFiles = ['files', 'etcd', '10.0.0.1'];
 
 for (const [title, typed, cluster, installers] of [
   ['a download', ['download'], { etcdVersion: defaultEtcdVersion }, { etcd: defaultEtcdVersion }],
@@ -172,26 +172,30 @@ for (const [title, typed, cluster, installers] of [
   ['their own path', ['installed', '/opt/etcd/bin/etcd'], { etcdPath: '/opt/etcd/bin/etcd' }, { etcd: undefined }],
 ] as const)
   test(`servers with files get etcd from ${title}, and save backups`, async (t) => {
-    const { plan, answers } = await interview([...forFiles, ...typed, '', 'own']);
+    const { plan, answers } = await interview([...forFiles, ...typed]);
     t.like(plan, { cluster, upkeep: { onHosts: true } });
     t.like(installersFromAnswers(answers), { ...installers, node: process.execPath });
   });
 
-test('without backups, installers of etcd need no Node.js', async (t) => {
-  const { plan, asked } = await interview([...forFiles, 'download', false]);
-  t.deepEqual(asked.slice(forFiles.length), ['etcdSource', 'hostBackups', 'purpose', 'cluster']);
-  t.is(plan.upkeep, undefined);
-});
+for (const typed of [['included'], ['etcd', 'download'], ['etcd', 'file', 'package.json'], ['etcd', 'installed']])
+  test(`the systemd files of three servers take at most 8 answers: ${typed.join(' ')}`, async (t) => {
+    const [engine = '', ...source] = typed;
+    const { plan, asked } = await interview(['files', engine, '10.0.0.1 10.0.0.2 10.0.0.3', ...source]);
+    t.like(plan, { cluster: { run: 'systemd', engine }, members: { length: 3 }, upkeep: { onHosts: true } });
+    // Other systems are also asked for the servers' processor.
+    const answers = [...asked.filter((id) => id !== 'arch'), 'confirmation'];
+    t.true(answers.length <= 8, answers.join());
+  });
 
 test('a failed download offers the other sources, and keeps the other answers', async (t) => {
   const fetched: unknown[] = [];
-  const { plan, asked } = await interview([...forFiles, 'download', 'etcdSource', 'installed', '', '', 'own'], {
+  const { plan, asked } = await interview([...forFiles, 'download', 'etcdSource', 'installed'], {
     async installerRelease(_, { etcd }) {
       fetched.push(etcd);
       return etcd === undefined ? undefined : new WizardError('engine-missing', "can't download");
     },
   });
-  t.deepEqual(asked.slice(forFiles.length, -4), ['etcdSource', 'etcdUnavailable', 'etcdSource', 'etcdPath']);
+  t.deepEqual(asked.slice(forFiles.length, -2), ['etcdSource', 'etcdUnavailable', 'etcdSource', 'etcdPath']);
   t.like(plan, { cluster: { etcdVersion: undefined, etcdPath: '/usr/local/bin/etcd' }, upkeep: { onHosts: true } });
   t.deepEqual([...new Set(fetched)], [defaultEtcdVersion, undefined]);
 });
@@ -199,7 +203,7 @@ test('a failed download offers the other sources, and keeps the other answers', 
 test('without Node.js, etcd can do without backups or without installers', async (t) => {
   const installerRelease: SetupChecks['installerRelease'] = async (_, { node }) =>
     node === undefined ? undefined : new WizardError('engine-missing', "can't download");
-  const typed = [...forFiles, 'file', 'package.json', true, 'download'];
+  const typed = [...forFiles, 'file', 'package.json'];
   const { plan, answers } = await interview([...typed, 'hostBackups', false], { installerRelease });
   t.is(plan.upkeep, undefined);
   t.like(installersFromAnswers(answers), { etcd: 'package.json', node: undefined });
@@ -208,11 +212,13 @@ test('without Node.js, etcd can do without backups or without installers', async
 
 test('nothing is fetched for a user who wants no installers', async (t) => {
   const installerRelease = async (): Promise<undefined> => void t.fail('fetched a release');
-  for (const typed of [
-    [...forFiles, 'none'],
-    ['files', 'systemd', 'included', '10.0.0.1', '', 'none'],
-  ])
-    t.is(installersFromAnswers((await interview(typed, { installerRelease })).answers), undefined);
+  for (const engine of ['etcd', 'included']) {
+    const { plan, answers } = await interview(['other-files', 'systemd', engine, '10.0.0.1', false], {
+      installerRelease,
+    });
+    t.is(installersFromAnswers(answers), undefined);
+    t.like(plan, { cluster: { filesOnly: true }, upkeep: { onHosts: true } });
+  }
 });
 
 test("this machine's Node.js is offered only if it runs on the servers", (t) => {

@@ -26,7 +26,7 @@ withSsh.test('servers can be pasted in lines, corrected after a failed login, an
   const pane = openPane(t, command(dir));
   const { take, end } = film(t, pane, 'systemd', dir);
   await take('the first question', /⏎ select/);
-  await select(pane, 'on servers with systemd');
+  await select(pane, 'on servers, installed over SSH');
   await choose(pane, 'Engine', 'included');
   await pane.shows(/\? Servers/);
   answer(pane, '10.0.1');
@@ -92,10 +92,12 @@ requires('tmux', 'openssl').test("the wizard writes only files, under the compan
     await type('CA key', key);
     await type('Root certificate', '');
   };
-  await choose(pane, 'Where will', 'on servers, from files');
+  await choose(pane, 'Where will', 'something else');
+  await choose(pane, 'Which of these', 'on servers, from other files');
   await choose(pane, 'Which files', 'static pod');
   await choose(pane, 'Engine', 'etcd');
   await type('Addresses', '127.0.0.9');
+  await type('Write an installer', '');
   await choose(pane, 'What will use it', 'Kubernetes');
   await type('Cluster name', '');
   await chooseToChange(pane, 'Certificates', 'Certificate authority');
@@ -122,7 +124,6 @@ requires('ssh', 'etcd').test('init with bad hosts or answers writes nothing', as
     ['init 127.0.0.1:2379 --files-only', 64, /without ports/],
     ['init 127.0.0.1 --files-only --etcd ./etcd', 64, /installs no programs/],
     ['init 127.0.0.1 --files-only --members 3', 64, /differs from the number of hosts/],
-    [['init --etcd 3.6.0 --yes', ...acceptEtcd()].join(' '), 64, /use the etcd that it has\nhint: write --engine etcd/],
     ['init --etcd --engine included --yes', 64, /--etcd needs --engine etcd/],
     ['init --node 24.0.0 --yes', 64, /use the node that it has/],
     ['init --members 2 --yes', 64, /not 1, 3, 5 or 7/],
@@ -208,7 +209,7 @@ terminal.test('in a menu of names that begin with digits, a digit is part of a n
 terminal.test("for files that are not installed yet, the menu's first entry writes the installers", async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   const init = ['init', '127.0.0.9', '--port', '9', '--files-only', '--engine', 'etcd', '--yes', '--dir', dir];
-  t.like(await runHere(init), { code: 0 });
+  t.like(await runHere([...init, '--set', 'upkeep.onHosts=false']), { code: 0 });
   const pane = openPane(t, command(dir));
   await pane.shows(/demo is not installed yet\n.*What do you want to do[^\n]*\n❯ write the installers/s);
   pane.press('Enter');
@@ -224,8 +225,7 @@ terminal.test('after a failed download, the hint names no option', async (t) => 
   const { port } = mirror.address() as AddressInfo;
   const variables = `XDG_CACHE_HOME='${folder}' QUORATE_ETCD_MIRROR=http://127.0.0.1:${port}`;
   const pane = openPane(t, `env ${variables} ${command(join(folder, 'quorate'))}`);
-  await choose(pane, 'Where will', 'on servers, from files');
-  await choose(pane, 'Which files', 'systemd');
+  await choose(pane, 'Where will', 'on servers, from systemd files');
   await choose(pane, 'Engine', 'etcd');
   await pane.shows(/^\? Addresses/m);
   answer(pane, '10.0.0.1');

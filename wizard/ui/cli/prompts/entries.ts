@@ -11,18 +11,24 @@ export interface Menu {
   readonly id: string;
   readonly message: string;
   readonly entries: readonly Entry[];
+  /** Whether a last line goes back, as Esc does. */
+  readonly offersBack?: boolean;
 }
+
+const backChoice: Choice = { value: 'back', label: 'Go back', description: 'nothing is changed' };
 
 /**
  * Shows a menu, and runs the selected entry. If the user goes back from that entry, the menu is shown again.
  * @returns The entry's result, or `backAnswer` if the user goes back from the menu.
  */
-export async function runEntry(prompter: Prompter, { id, message, entries }: Menu, mayGoBack = true): Promise<unknown> {
+export async function runEntry(prompter: Prompter, menu: Menu, mayGoBack = true): Promise<unknown> {
+  const { id, message, entries, offersBack = false } = menu;
   const choices = entries.map(({ run, ...shown }, at): Choice => ({ ...shown, value: String(at) }));
+  if (offersBack) choices.push(backChoice);
   const question: Question = { kind: 'choice', id, message, choices, default: '0' };
   for (let selected: Answer | undefined; ;) {
     const answer = await prompter.ask(withDefaultAnswer(question, selected), mayGoBack);
-    if (answer === backAnswer) return answer;
+    if (answer === backAnswer || answer === backChoice.value) return backAnswer;
     selected = answer;
     const result = await entries[Number(answer)]?.run();
     if (result !== backAnswer) return result;
@@ -31,15 +37,16 @@ export async function runEntry(prompter: Prompter, { id, message, entries }: Men
 
 export const maxEntries = 8;
 
-/** Shows a menu of any length, at most `maxEntries` at a time. The last entry of a page opens the next page. */
+/** Shows a menu of any length, at most `maxEntries` at a time, and a line to go back. The last entry opens the next page. */
 export function runPagedEntry(prompter: Prompter, menu: Menu): Promise<unknown> {
-  const { id, message, entries } = menu;
-  if (entries.length <= maxEntries) return runEntry(prompter, menu);
+  const { entries } = menu;
+  const page = { ...menu, offersBack: true };
+  if (entries.length <= maxEntries) return runEntry(prompter, page);
   const others = entries.slice(maxEntries - 1);
   const more: Entry = {
     label: 'more…',
     description: `${others.length} more`,
-    run: () => runPagedEntry(prompter, { id, message, entries: others }),
+    run: () => runPagedEntry(prompter, { ...menu, entries: others }),
   };
-  return runEntry(prompter, { id, message, entries: [...entries.slice(0, maxEntries - 1), more] });
+  return runEntry(prompter, { ...page, entries: [...entries.slice(0, maxEntries - 1), more] });
 }

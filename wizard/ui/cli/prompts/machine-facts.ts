@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
 import type { SuppliedCa } from '../../../certificates/ca.ts';
-import { findEtcdTool } from '../../../members/engine/etcd-tools.ts';
 import type { InstallerRelease, ReleaseOptions } from '../../../members/packaging/release.ts';
 import type { PortProbe } from '../../../members/runtime/ports.ts';
 import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
@@ -10,7 +9,6 @@ import type { WizardError } from '../../../util/errors/errors.ts';
 /** The facts about this machine that the wizard's questions and defaults depend on. */
 export interface MachineFacts {
   readonly hasSystemd: boolean;
-  readonly hasEtcd: boolean;
 }
 
 export interface CaFiles {
@@ -39,6 +37,8 @@ export interface SetupChecks {
   ownCa(files: CaFiles, plan: Plan): Promise<CheckedCa | WizardError>;
   /** Reads or downloads what the installers will contain. Returns the error if that fails. */
   installerRelease(plan: Plan, release: InstallerRelease): Promise<WizardError | undefined>;
+  /** Returns the processor of the programs that `installerRelease` has fetched, if any. */
+  architectureOf(release: InstallerRelease): string | undefined;
   /**
    * Returns why this machine's Node.js does not run on servers or in an image. Undefined if it does.
    * @param architecture - By default this machine's.
@@ -64,5 +64,4 @@ export interface InterviewEnvironment {
 /** Inspects this machine without changing anything. */
 export const gatherMachineFacts = async (): Promise<MachineFacts> => ({
   hasSystemd: existsSync('/run/systemd/system'),
-  hasEtcd: (await findEtcdTool('etcd')) !== undefined,
 });

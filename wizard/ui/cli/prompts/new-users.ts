@@ -128,7 +128,7 @@ function accessQuestion({ id, names, roles, offersApplications, unchanged }: Acc
     ...permissionChoices,
     ...(roles.length === 0 ? [] : [existing]),
     ...(offersApplications ? [application] : []),
-    [rootUserAndRole, 'everything', 'as root: every key, users, roles and members'],
+    [rootUserAndRole, 'everything, as an administrator', 'the role root: every key, users, roles and members'],
   ]);
 }
 

@@ -6,7 +6,14 @@ import { accessTypes } from '../../../plan/values.ts';
 import type { Finding } from '../../../util/errors/finding.ts';
 import { quoteValue } from '../../../util/format.ts';
 import { checkList, createListQuestion, listAnswer, splitList } from './list-question.ts';
-import { type Answers, type ChoiceRow, createChoiceQuestion, type Question, type TextQuestion } from './question.ts';
+import {
+  type Answers,
+  type ChoiceQuestion,
+  type ChoiceRow,
+  createChoiceQuestion,
+  type Question,
+  type TextQuestion,
+} from './question.ts';
 import { wildcardFinding } from './role-questions.ts';
 
 const readsEverything = 'read-all';
@@ -31,20 +38,37 @@ interface Step {
   readonly prefixesId: string;
   /** Undefined for reading everything, which needs no prefix. */
   readonly access: Access | undefined;
+  /** The question for another permission, which follows this step. */
+  readonly next: ChoiceQuestion;
 }
 
 const maxSteps = 20;
 
-const kindId = ({ id, firstId }: PermissionSeries, at: number): string => (at === 0 ? firstId : `${id}Access${at + 1}`);
+/**
+ * Asks for another permission. It offers no reading once everything can be read, and then has another id, so that an
+ * earlier answer is never the default of a list that lacks it.
+ */
+function anotherQuestion(id: string, readsAll: boolean): ChoiceQuestion {
+  const choices = permissionChoices.filter(([kind]) => !readsAll || (kind !== 'read' && kind !== readsEverything));
+  const message = 'Another permission?';
+  return createChoiceQuestion(readsAll ? `${id}Writing` : id, message, [['no', 'no', 'that is all'], ...choices]);
+}
 
 /** The kinds of access that were chosen so far. The series ends at any other answer. */
 function stepsOf(answers: Answers, series: PermissionSeries): readonly Step[] {
   const steps: Step[] = [];
+  let readsAll = false;
   for (let at = 0; at < maxSteps; at += 1) {
-    const kind = answers[kindId(series, at)];
+    const kindId = steps.at(-1)?.next.id ?? series.firstId;
+    const kind = answers[kindId];
     if (!permissionChoices.some(([value]) => value === kind)) break;
-    const access = accessTypes.find((each) => each === kind);
-    steps.push({ kindId: kindId(series, at), prefixesId: `${series.id}Prefixes${at + 1}`, access });
+    readsAll ||= kind === readsEverything;
+    steps.push({
+      kindId,
+      prefixesId: `${series.id}Prefixes${at + 1}`,
+      access: accessTypes.find((each) => each === kind),
+      next: anotherQuestion(`${series.id}Access${at + 2}`, readsAll),
+    });
   }
   return steps;
 }
@@ -73,17 +97,14 @@ const prefixesQuestion = (id: string, proposal: string): TextQuestion => ({
   remark: prefixRemark,
 });
 
-const anotherQuestion = (id: string): Question =>
-  createChoiceQuestion(id, 'Another permission?', [['no', 'no', 'that is all'], ...permissionChoices]);
-
 /**
  * Returns the questions that follow the first choice of a permission. Empty if that question has another answer.
  * @param proposal - The first prefix to propose.
  */
 export function permissionQuestions(answers: Answers, series: PermissionSeries, proposal = ''): readonly Question[] {
-  return stepsOf(answers, series).flatMap(({ access, prefixesId }, at) => [
+  return stepsOf(answers, series).flatMap(({ access, prefixesId, next }, at) => [
     ...(access === undefined ? [] : [prefixesQuestion(prefixesId, at === 0 ? proposal : '')]),
-    ...(at + 1 < maxSteps ? [anotherQuestion(kindId(series, at + 1))] : []),
+    ...(at + 1 < maxSteps ? [next] : []),
   ]);
 }
 

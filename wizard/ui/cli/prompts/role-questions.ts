@@ -8,7 +8,7 @@ export const grantsOf = ({ permissions }: Role): string => formatPlanPermissions
 export const roleQuestion = ({ access }: Plan): ChoiceQuestion =>
   createChoiceQuestion('role', 'Role', [
     ...access.roles.map((role) => [role.name, role.name, grantsOf(role)] as const),
-    [rootUserAndRole, rootUserAndRole, 'everything, including users, roles and members'],
+    [rootUserAndRole, rootUserAndRole, 'administrator: every key, users, roles and members'],
   ]);
 
 export const wildcardFinding = (prefix: string): Finding | undefined =>

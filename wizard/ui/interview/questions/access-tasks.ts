@@ -68,7 +68,7 @@ const permissionTask = (
 
 function prefixTasks(users: readonly User[]): readonly MenuTask[] {
   const description = "no other user's access changes";
-  const granting = permissionTask(['user', 'grant'], 'give a user a prefix', description, userQuestion(users));
+  const granting = permissionTask(['user', 'grant'], 'give a user more access', description, userQuestion(users));
   return [
     {
       ...granting,
@@ -77,7 +77,7 @@ function prefixTasks(users: readonly User[]): readonly MenuTask[] {
     },
     permissionTask(
       ['user', 'revoke'],
-      'revoke a prefix from a user',
+      'revoke a permission from a user',
       'if a shared role gives it, they leave that role, and keep the rest in a role of their own',
       userQuestion(users),
     ),
@@ -88,8 +88,8 @@ function prefixTasks(users: readonly User[]): readonly MenuTask[] {
 function copyingTasks(users: readonly User[]): readonly MenuTask[] {
   const colleague: MenuTask = {
     id: 'copy-user',
-    label: 'add a colleague of a user',
-    description: 'with the same roles and end dates',
+    label: 'add a user with the same access',
+    description: 'copies the roles and end dates of an existing user',
     questions: [userQuestion(users), createTextQuestion('colleague', 'Name of the new user', '', userNameRule)],
     confirmation: 'here',
     command: (answers) => ['user', 'add', textAnswer(answers, 'colleague'), '--like', textAnswer(answers, 'name')],
@@ -194,26 +194,23 @@ export function userTasks(plan: Plan): readonly MenuTask[] {
     ...forAnyCluster,
     showing,
     ...prefixTasks(users),
+    ...grantTasks(plan),
     ...endDateTasks(users),
+    resetTask(users),
     removal,
     fromFile,
     ...copyingTasks(users),
   ];
 }
 
-/** The tasks that replace or revoke a user's credentials. */
-export function credentialTasks(plan: Plan): readonly MenuTask[] {
-  const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
-  const revocation: MenuTask = {
-    id: 'reset-user',
-    label: 'replace a lost or leaked kit',
-    description: "revokes the user's certificates and password, and gives a new kit or invitation",
-    questions: [userQuestion(users)],
-    confirmation: 'by the command',
-    command: ({ name }) => ['user', 'reset', String(name)],
-  };
-  return users.length === 0 ? [] : [revocation];
-}
+const resetTask = (users: readonly User[]): MenuTask => ({
+  id: 'reset-user',
+  label: 'replace a lost or leaked kit',
+  description: "revokes the user's certificates and password, and gives a new kit or invitation",
+  questions: [userQuestion(users)],
+  confirmation: 'by the command',
+  command: ({ name }) => ['user', 'reset', String(name)],
+});
 
 function grantTasks(plan: Plan): readonly MenuTask[] {
   const users = plan.access.users.filter(({ name }) => name !== rootUserAndRole);
@@ -242,7 +239,7 @@ function grantTasks(plan: Plan): readonly MenuTask[] {
     confirmation: 'here',
     command: (answers) => ['user', 'revoke', ...grantWords(answers)],
   };
-  return [...(users.length === 0 ? [] : [granting]), ...(grants.length === 0 ? [] : [revoking])];
+  return grants.length === 0 ? [granting] : [granting, revoking];
 }
 
 export function roleTasks(plan: Plan): readonly MenuTask[] {
@@ -285,7 +282,6 @@ export function roleTasks(plan: Plan): readonly MenuTask[] {
     commandTask('list the roles', 'with their permissions and users', ['role', 'list']),
     permissionTask(['role', 'add'], 'add a role', 'with one or more permissions', nameQuestion('')),
     fromPreset,
-    ...grantTasks(plan),
     ...(roles.length === 0 ? [] : changes),
   ];
 }

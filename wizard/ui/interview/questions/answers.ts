@@ -1,3 +1,4 @@
+import { localEtcdPathFor } from '../../../members/engine/etcd-tools.ts';
 import { newEtcdImage } from '../../../members/engine/etcd-versions.ts';
 import type { ReleaseOptions } from '../../../members/packaging/release.ts';
 import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
@@ -14,7 +15,7 @@ import { usageError } from '../../../util/errors/usage.ts';
 import { parseMemberLine } from '../../cli/prompts/member-line.ts';
 import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.ts';
 import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.ts';
-import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.ts';
+import { applyAnswerEdits, editsFromAnswers, expandHome, refuseUnusedEdits } from './answer-edits.ts';
 import { accessOf } from './user-groups.ts';
 
 // Converts answers to a plan, using the plan's own parser.
@@ -45,14 +46,17 @@ export const memberIds = (answers: Answers): readonly string[] =>
  */
 export const uncheckedId = (answers: Answers): string => `unchecked ${serversText(answers)}`;
 
+/** Whether the first answer is for files to copy. With `other-files`, the user is asked which files. */
+export const namesFiles = ({ run }: Answers): boolean => run === 'files' || run === 'other-files';
+
 /** Whether the user chose to copy the files to the servers, either in the first question or after a failed check. */
 export const choseFilesOnly = (answers: Answers): boolean =>
-  answers.run === 'files' || answers[uncheckedId(answers)] === 'files';
+  namesFiles(answers) || answers[uncheckedId(answers)] === 'files';
 
 /** The value of `cluster.run`. */
 export function chosenRunMode(answers: Answers): string {
   if (answers.run === 'service') return 'systemd';
-  return textAnswer(answers, answers.run === 'files' ? 'format' : 'run');
+  return textAnswer(answers, namesFiles(answers) ? 'format' : 'run');
 }
 
 /**
@@ -61,8 +65,10 @@ export function chosenRunMode(answers: Answers): string {
  */
 function etcdFields(answers: Answers, runsInPods: boolean): object {
   const { etcd } = releaseFromAnswers(answers);
+  if (answers.run === 'local' && etcd !== undefined) return { etcdPath: localEtcdPathFor(etcd) };
   if (answers.etcdSource === 'installed' && answers.etcdPath !== undefined) return { etcdPath: answers.etcdPath };
-  if (answers.run === 'files' && answers.etcdSource !== 'file' && etcd !== undefined)
+  const recordsVersion = namesFiles(answers) || answers.run === 'statefulset';
+  if (recordsVersion && answers.etcdSource !== 'file' && etcd !== undefined)
     return { etcdVersion: etcd.replace(/^v/, '') };
   const hasVersion = editedValue(editsFromAnswers(answers), 'cluster', 'etcdVersion') !== undefined;
   return runsInPods && !hasVersion ? { image: newEtcdImage } : {};
@@ -120,8 +126,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
   const image = answers.engine === 'included' && answers.image !== undefined ? { image: answers.image } : {};
   // Without an instance, the member's release would replace this machine's own quorate command in /usr/local/bin.
   const needsInstance = run === 'systemd' && answers.engine === 'included' && members.some(({ local }) => local);
-  // Upkeep on the hosts requires Quorate there. Don't impose that on users who install etcd themselves.
-  const onHosts = run === 'systemd' && (answers.hostBackups ?? (!filesOnly || answers.engine === 'included')) === true;
+  const onHosts = run === 'systemd' && answers.hostBackups !== false;
   const plan = {
     version: planVersion,
     cluster: {
@@ -143,6 +148,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
   };
   const parsed = parsePlan(applyAnswerEdits(plan, answers), 'the answers');
   refuseContradictions(parsed.plan, answers);
+  refuseUnusedEdits(parsed, answers);
   return parsed;
 }
 

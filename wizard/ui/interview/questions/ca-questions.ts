@@ -19,7 +19,7 @@ import { checkPathExists } from './task.ts';
 
 const caQuestion = (): Question =>
   createChoiceQuestion('ca', 'Certificate authority (CA)', [
-    ['new', "the cluster's own", 'is created, unless the folder has one'],
+    ['new', 'a new CA', 'only for this cluster; one that the folder already has is kept'],
     ['import', "your company's", `needs its key; without that, quit and run ${command('cert ca-request')}`],
   ]);
 

@@ -14,10 +14,11 @@ import {
 } from '../../cli/prompts/question.ts';
 import { portQuestion } from './addresses.ts';
 import { editsFromAnswers } from './answer-edits.ts';
-import { planQuestion } from './answers.ts';
+import { automaticRelease, namesFiles, planQuestion } from './answers.ts';
 import { caQuestions } from './ca-questions.ts';
 import { imageObstacle } from './check-questions.ts';
 import { clusterEditQuestions, editQuestion } from './edit-questions.ts';
+import { versionQuestion } from './installer-questions.ts';
 import { localQuestions } from './local-questions.ts';
 import { otherSetups } from './other-setups.ts';
 import { serverQuestions, validityQuestion } from './server-questions.ts';
@@ -30,8 +31,12 @@ import { accessQuestions } from './user-questions.ts';
 const runQuestion = ({ hasSystemd }: MachineFacts): Question => ({
   ...createChoiceQuestion('run', 'Where will the cluster run?', [
     ['local', 'on this machine, to try it', 'all members as your own processes: for a first try, and for development'],
-    ['systemd', 'on servers with systemd', 'one member per server, installed over SSH'],
-    ['files', 'on servers, from files that I copy', 'writes systemd units or static pods, and logs in to no server'],
+    ['systemd', 'on servers, installed over SSH', 'one member per server, as a systemd service'],
+    [
+      'files',
+      'on servers, from systemd files that I copy',
+      'writes units, certificates and an installation script; logs in to no server',
+    ],
     ['static-pod', 'on servers with a kubelet', 'one member per server as a static pod, installed over SSH'],
     [
       'service',
@@ -39,6 +44,7 @@ const runQuestion = ({ hasSystemd }: MachineFacts): Question => ({
       `one member that starts at boot; needs sudo and systemd${hasSystemd ? '' : ', which is not running here'}`,
     ],
     ['statefulset', 'in a Kubernetes cluster', 'as a StatefulSet: writes manifests for kubectl apply'],
+    ['other-files', 'on servers, from other files that I copy', 'static pod manifests, or files for your own tools'],
     ...otherSetups.map(({ id, label, description }) => [id, label, description] as const),
   ]),
   shown: 3,
@@ -88,6 +94,7 @@ function* podQuestions(answers: Answers): Generator<Question> {
   yield planQuestion(answers, 'namespace', 'Namespace', defaultKubernetes.namespace);
   if (answers.engine === 'included')
     yield planQuestion(answers, 'image', 'Image, which you will build and push', imageName(version()));
+  else yield versionQuestion(answers, automaticRelease);
   yield* clusterEditQuestions(answers);
 }
 
@@ -104,7 +111,7 @@ async function* allQuestions(answers: Answers, environment: InterviewEnvironment
   const { run } = answers;
   yield runQuestion(environment.observed);
   if (otherSetups.some(({ id }) => id === run)) return;
-  if (run === 'files') yield formatQuestion;
+  if (namesFiles(answers)) yield assumed(formatQuestion, run === 'files');
   // On servers the name is asked last, so that its default can follow from the application.
   const asksName = hasServers(answers) && environment.knowsName !== true;
   if (!asksName) yield assumed(nameQuestion(answers, defaultPlan.cluster.name));

@@ -60,8 +60,8 @@ export function failureQuestion(answers: Answers, failure: WizardError, correcti
 }
 
 /** The programs that may have to be downloaded. */
-function programsFor({ run, engine }: Answers, hasEtcd: boolean): readonly Program[] {
-  if (run === 'local') return engine === 'etcd' && !hasEtcd ? ['etcd'] : [];
+function programsFor({ run, engine }: Answers): readonly Program[] {
+  if (run === 'local') return engine === 'etcd' ? ['etcd'] : [];
   // The kubelet pulls etcd's image.
   if (engine === 'etcd') return run === 'static-pod' ? [] : ['etcd', 'node'];
   return ['node'];
@@ -85,10 +85,10 @@ const hostCorrections = (answers: Answers): readonly Choice[] => [
 /** Asks which releases to use and runs the preflight checks. If they fail, asks how to continue. */
 export async function* preflightQuestions(
   answers: Answers,
-  { checks, observed, isUnattended = false }: InterviewEnvironment,
+  { checks, isUnattended = false }: InterviewEnvironment,
   facts: readonly ServerFacts[] = [],
 ): AsyncGenerator<Question> {
-  const needed = programsFor(answers, observed.hasEtcd);
+  const needed = programsFor(answers);
   const asksSource = (id: Program): boolean => id === 'etcd' && answers.run !== 'local';
   for (const id of needed)
     if (asksSource(id)) yield* etcdOverSshQuestions(answers, isUnattended);

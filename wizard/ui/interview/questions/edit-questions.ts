@@ -1,10 +1,13 @@
 // The questions whose answers edit plan fields. They are asked only if the user selects them under "Change something".
 
+import { memberDataFolder } from '../../../dir/layout.ts';
+import { hostLayoutFor } from '../../../members/runtime/runtimes.ts';
+import type { Plan } from '../../../plan/plan.ts';
 import { firstMistake } from '../../../plan/typed-edits.ts';
 import { WizardError } from '../../../util/errors/errors.ts';
 import type { Finding } from '../../../util/errors/finding.ts';
 import { type Answers, invisibleFinding, type TextQuestion } from '../../cli/prompts/question.ts';
-import { type EditId, noEditAnswer } from './answer-edits.ts';
+import { type EditId, hasAnswer, noEditAnswer } from './answer-edits.ts';
 import { chosenRunMode, planFromAnswers } from './answers.ts';
 
 const maxAnswerLength = 16_384;
@@ -19,6 +22,33 @@ const texts: Readonly<Record<EditId, readonly [message: string, example: string]
   fields: ['Other fields of the plan', 'pki.certDays=90 upkeep.backups.keep=30'],
   accessFields: ['Other fields of users and roles', 'access.users.app.keyType=rsa-2048'],
 };
+
+function describeDataFolder(plan: Plan): string {
+  const { cluster, members } = plan;
+  const [first] = members;
+  if (cluster.run === 'local') return cluster.dataDir ?? `${memberDataFolder('NAME')}, in the cluster's folder`;
+  if (cluster.run === 'statefulset' || first === undefined) return cluster.dataDir ?? 'a volume for each pod';
+  return hostLayoutFor(plan).dataFolder(first);
+}
+
+const describeValues = (values: object = {}, prefix = ''): string =>
+  Object.entries(values)
+    .map(([name, value]) => `${prefix}${name}=${value}`)
+    .join(' ');
+
+/** What the plan has without an answer. That is the default, unless an option or another answer sets the field. */
+const plannedValues: Readonly<Record<string, (plan: Plan) => string>> = {
+  san: ({ members }) => members[0]?.addresses?.join(' ') ?? '',
+  dataDir: describeDataFolder,
+  settings: ({ cluster }) => describeValues(cluster.settings) || "the engine's defaults",
+  unit: ({ cluster }) => describeValues(cluster.systemd?.Service) || 'no limit on memory or CPU',
+  pod: ({ cluster }) => describeValues(cluster.pod?.resources?.limits, 'limits.') || 'no limit on memory or CPU',
+  keyType: ({ pki }) => pki.keyType,
+};
+
+/** Describes the value that applies while one of these questions has no answer. Undefined for all other questions. */
+export const describeDefault = (answers: Answers, id: string): string | undefined =>
+  (!hasAnswer(answers, id) && plannedValues[id]?.(planFromAnswers(answers).plan)) || undefined;
 
 function checkEdits(answers: Answers): Finding | undefined {
   try {

@@ -82,7 +82,7 @@ const nodeDownloadChoice: ChoiceRow = [
 
 const nodeFileChoices: readonly ChoiceRow[] = [
   ['file', 'an archive on this machine', 'node-vVERSION-linux-CPU.tar.gz from nodejs.org'],
-  ['program', 'a release of Quorate on this machine', 'a file that quorate program wrote; it contains Node.js'],
+  ['program', 'an archive from quorate program', 'Quorate and Node.js in one file, built on another machine'],
 ];
 
 /**
@@ -98,8 +98,10 @@ export function nodeChoices(obstacle: string | undefined): readonly ChoiceRow[] 
     : [nodeDownloadChoice, ['own', label, 'needs no download, but may lack security fixes'], ...nodeFileChoices];
 }
 
-export const nodeSourceQuestion = (choices: readonly ChoiceRow[]): Question =>
-  createChoiceQuestion('nodeSource', 'Where do the servers get the Node.js that runs Quorate?', choices);
+export const nodeSourceQuestion = (choices: readonly ChoiceRow[]): Question => ({
+  ...createChoiceQuestion('nodeSource', 'Where do the servers get Node.js?', choices),
+  explanation: 'Quorate needs it there: for the included store, for backups and for the portal.',
+});
 
 export function nodeFileQuestions({ nodeSource }: Answers): readonly Question[] {
   if (nodeSource === 'file') return [fileQuestion('nodeFile', 'Archive of Node.js:')];

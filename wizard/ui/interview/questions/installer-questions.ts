@@ -8,9 +8,16 @@ import { editedValue } from '../../../plan/field-edits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { WizardError } from '../../../util/errors/errors.ts';
 import type { InterviewEnvironment } from '../../cli/prompts/machine-facts.ts';
-import { type Answers, assumed, type Choice, type ChoiceRow, type Question } from '../../cli/prompts/question.ts';
+import { type Answers, assumed, type Choice, type Question } from '../../cli/prompts/question.ts';
 import { editsFromAnswers } from './answer-edits.ts';
-import { automaticRelease, chosenRunMode, planFromAnswers, planQuestion, releaseFromAnswers } from './answers.ts';
+import {
+  automaticRelease,
+  chosenRunMode,
+  namesFiles,
+  planFromAnswers,
+  planQuestion,
+  releaseFromAnswers,
+} from './answers.ts';
 import { otherEtcdSource, reopening, retryChoice } from './check-questions.ts';
 import {
   chosenProcessor,
@@ -28,19 +35,18 @@ import {
 
 const noInstallers = 'none';
 
-const noInstallersChoice: ChoiceRow = [
-  noInstallers,
-  'write no installers',
-  'you install the files and the programs with your own tools, such as Ansible',
-];
+const noInstallersChoice: Choice = {
+  value: noInstallers,
+  label: 'Write the files without programs',
+  description: 'no installation scripts: you install everything with your own tools',
+};
 
 /** The ids of the questions that follow a release that could not be fetched. */
 const etcdFailureId = 'etcdUnavailable';
 const nodeFailureId = 'nodeUnavailable';
 
 const writesInstallers = (answers: Answers): boolean =>
-  answers.installers === true &&
-  ['etcdSource', 'nodeSource', etcdFailureId, nodeFailureId].every((id) => answers[id] !== noInstallers);
+  answers.installers === true && [etcdFailureId, nodeFailureId].every((id) => answers[id] !== noInstallers);
 
 /** Returns what the installers contain. Undefined if the answers ask for no installers. */
 export function installersFromAnswers(answers: Answers): InstallerRelease | undefined {
@@ -59,12 +65,12 @@ export const installsQuorate = (plan: Plan): boolean =>
     ? plan.cluster.run === 'systemd' || plan.cluster.image === undefined
     : hostLayoutFor(plan).toolsRelease !== undefined;
 
-const versionQuestion = (answers: Answers, proposal: string): Question =>
+export const versionQuestion = (answers: Answers, proposal: string): Question =>
   assumed(planQuestion(answers, 'etcd', 'Version of etcd', proposal));
 
 function* etcdQuestions(answers: Answers, isUnattended: boolean): Generator<Question> {
   if (answers.installers !== true || chosenRunMode(answers) !== 'systemd') {
-    if (answers.run === 'files') yield versionQuestion(answers, automaticRelease);
+    if (namesFiles(answers)) yield versionQuestion(answers, automaticRelease);
     return;
   }
   const version = plannedVersion(answers);
@@ -72,17 +78,27 @@ function* etcdQuestions(answers: Answers, isUnattended: boolean): Generator<Ques
   const installed = etcdInstalledChoice();
   // A script gets a download only if it names a version.
   const first = isUnattended ? [installed, download] : [download, installed];
-  yield etcdSourceQuestion([...first, etcdFileChoice, noInstallersChoice]);
+  yield etcdSourceQuestion([...first, etcdFileChoice]);
   if (answers.etcdSource === 'download') yield versionQuestion(answers, version);
   yield* etcdLocationQuestions(answers, isUnattended);
 }
+
+const installersQuestion = (proposal: boolean): Question => ({
+  kind: 'yes-no',
+  id: 'installers',
+  message: 'Write an installer for each server?',
+  explanation:
+    "An installer is a script that contains a server's files and programs. Without it, you install those with your own tools.",
+  default: proposal,
+});
 
 const backupsQuestion: Question = {
   kind: 'yes-no',
   id: 'hostBackups',
   message: 'Save daily backups on the servers?',
-  explanation: "For backups, each server runs Quorate, and holds a key of the store's root user.",
+  explanation: "For backups, each server runs Quorate, and gets a key with an administrator's access to the cluster.",
   default: true,
+  assumed: true,
 };
 
 const asksForBackups = (answers: Answers): boolean =>
@@ -92,7 +108,7 @@ async function* nodeQuestions(answers: Answers, environment: InterviewEnvironmen
   const { checks, isUnattended = false } = environment;
   yield processorQuestion(isUnattended);
   const choices = nodeChoices(await checks.findNodeObstacle(chosenProcessor(answers)));
-  const question = nodeSourceQuestion([...choices, noInstallersChoice]);
+  const question = assumed(nodeSourceQuestion(choices));
   // Without an option, a script gets the same Node.js as from `deploy --script`.
   yield isUnattended ? ({ ...question, default: 'download' } as Question) : question;
   if (answers.nodeSource === 'download')
@@ -102,8 +118,7 @@ async function* nodeQuestions(answers: Answers, environment: InterviewEnvironmen
 
 /** @param corrections - The choices that reopen the answers which may have caused the failure. */
 function failureQuestion(id: string, failure: WizardError, corrections: readonly Choice[]): Question {
-  const [value, , description] = noInstallersChoice;
-  const choices = [...corrections, retryChoice, { value, label: 'Write no installers', description }];
+  const choices = [...corrections, retryChoice, noInstallersChoice];
   return {
     kind: 'choice',
     id,
@@ -132,7 +147,10 @@ const otherNodeSource: Choice = {
 
 function nodeCorrections({ engine, hostBackups, nodeSource }: Answers): readonly Choice[] {
   // etcd needs Node.js only for the backups.
-  const ofBackups = engine === 'etcd' && hostBackups === true ? [reopening('hostBackups', 'Change the backups')] : [];
+  const ofBackups =
+    engine === 'etcd' && hostBackups === true
+      ? [reopening('hostBackups', 'Change the backups, which need Node.js')]
+      : [];
   return nodeSource === undefined ? [] : [otherNodeSource, ...ofBackups];
 }
 
@@ -142,13 +160,12 @@ export async function* installerQuestions(
   environment: InterviewEnvironment,
 ): AsyncGenerator<Question> {
   const { checks, isUnattended = false } = environment;
-  const message = 'Write an installer for each server?';
-  yield { kind: 'yes-no', id: 'installers', message, default: !isUnattended, assumed: true };
+  yield assumed(installersQuestion(!isUnattended), answers.run !== 'other-files');
   if (answers.engine === 'etcd') yield* etcdQuestions(answers, isUnattended);
-  if (answers.installers !== true || answers.etcdSource === noInstallers) return;
+  if (asksForBackups(answers)) yield backupsQuestion;
+  if (answers.installers !== true) return;
   yield* etcdCheck(answers, environment);
   if (answers[etcdFailureId] !== undefined) return;
-  if (asksForBackups(answers)) yield backupsQuestion;
   const { plan } = planFromAnswers(answers);
   // A script's options are never dropped: the check below rejects those that have no effect.
   if (isUnattended || installsQuorate(plan)) yield* nodeQuestions(answers, environment);

@@ -9,7 +9,7 @@ import type { InterviewEnvironment, SetupChecks } from '../../cli/prompts/machin
 import { printMemberLine } from '../../cli/prompts/member-line.ts';
 import { type Answers, assumed, createChoiceQuestion, type Question } from '../../cli/prompts/question.ts';
 import { chosenPorts } from './addresses.ts';
-import { choseFilesOnly, memberIds, planQuestion, serversText } from './answers.ts';
+import { choseFilesOnly, memberIds, namesFiles, planQuestion, serversText } from './answers.ts';
 import { failureQuestion, preflightQuestions } from './check-questions.ts';
 import { clusterEditQuestions } from './edit-questions.ts';
 import { installerQuestions } from './installer-questions.ts';
@@ -17,7 +17,7 @@ import { installerQuestions } from './installer-questions.ts';
 /** Returns what the servers reported over SSH. Empty if there are no servers to log in to, or a login failed. */
 export async function serverFacts(answers: Answers, checks: SetupChecks): Promise<readonly ServerFacts[]> {
   const text = serversText(answers);
-  const found = text === undefined || answers.run === 'files' ? [] : await checks.survey(text);
+  const found = text === undefined || namesFiles(answers) ? [] : await checks.survey(text);
   return found instanceof WizardError ? [] : found;
 }
 
@@ -60,7 +60,7 @@ function addressesQuestion(answers: Answers): Question {
 }
 
 export async function* serverQuestions(answers: Answers, environment: InterviewEnvironment): AsyncGenerator<Question> {
-  if (answers.run === 'files') yield addressesQuestion(answers);
+  if (namesFiles(answers)) yield addressesQuestion(answers);
   else if (answers.run !== 'service')
     yield {
       ...planQuestion(answers, 'servers', 'Servers, as you type them after ssh:', ''),
@@ -68,7 +68,7 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
       isList: true,
     };
   const text = serversText(answers) ?? '';
-  const survey = answers.run === 'files' ? [] : await environment.checks.survey(text);
+  const survey = namesFiles(answers) ? [] : await environment.checks.survey(text);
   if (survey instanceof WizardError) yield failureQuestion(answers, survey);
   const facts = survey instanceof WizardError ? [] : survey;
   if (facts.some((server) => publicAddress(server) !== undefined)) yield networkQuestion(facts);
@@ -93,7 +93,7 @@ export async function* serverQuestions(answers: Answers, environment: InterviewE
 
 export const validityQuestion = (answers: Answers): Question =>
   createChoiceQuestion('validity', 'Validity of certificates', [
-    ['long', 'as long as the CA', "members and the application need no renewal; people's last a year"],
+    ['long', 'as long as the CA', 'members and applications need no renewal; people renew every year'],
     [
       'year',
       'one year, with renewal',

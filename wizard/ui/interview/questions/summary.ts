@@ -16,6 +16,11 @@ import { printMemberLine } from '../../cli/prompts/member-line.ts';
 
 export const engineLabels: Readonly<Record<EngineName, string>> = { included: 'included store', etcd: 'etcd' };
 
+const engineDescriptions: Readonly<Record<EngineName, string>> = {
+  included: "the included store, Quorate's own etcd-compatible server",
+  etcd: 'etcd',
+};
+
 const runModeNames: Readonly<Record<RunMode, string>> = {
   local: 'on this machine',
   systemd: 'with systemd',
@@ -60,7 +65,8 @@ function backupFacts(plan: Plan): readonly Fact[] {
   const schedule = `every ${pluralize(everyHours, 'hour')}, in ${folder} on the servers`;
   const given = backupSettings(plan);
   const setsOnlyLocalFolder = given.folder !== undefined && given.hostFolder === undefined;
-  return [['Backups', setsOnlyLocalFolder ? `${schedule}; upkeep.backups.hostFolder changes that` : schedule]];
+  const place = setsOnlyLocalFolder ? `${schedule}; upkeep.backups.hostFolder changes that` : schedule;
+  return [['Backups', place, "for that, each server gets an administrator's key to the cluster"]];
 }
 
 /** Summarizes a new cluster in a few lines, for the user to confirm. */
@@ -73,7 +79,8 @@ export function summarizePlan(plan: Plan): readonly Fact[] {
       ? ''
       : `; tolerates ${tolerated === 0 ? 'no failure' : pluralize(tolerated, 'failure')}`;
   return [
-    ['Cluster', `${cluster.name}: ${engineLabels[cluster.engine]}, ${size}${tolerance}`],
+    ['Cluster', `${cluster.name}: ${size}${tolerance}`],
+    ['Engine', engineDescriptions[cluster.engine]],
     ['Members', ...memberLines(plan)],
     ['Users', ...userLines(plan)],
     ...backupFacts(plan),

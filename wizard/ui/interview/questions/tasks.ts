@@ -10,9 +10,10 @@ import type { Finding } from '../../../util/errors/finding.ts';
 import { parseMemberLine } from '../../cli/prompts/member-line.ts';
 import { canDeployOverSsh, runsLocally } from '../../cli/prompts/offers.ts';
 import { type ChoiceRow, createChoiceQuestion, createTextQuestion, textAnswer } from '../../cli/prompts/question.ts';
-import { credentialTasks, roleTasks, userTasks } from './access-tasks.ts';
+import { roleTasks, userTasks } from './access-tasks.ts';
+import { restoreTask } from './restore-task.ts';
 import { settingTasks } from './setting-tasks.ts';
-import { checkPathAbsent, checkPathExists, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.ts';
+import { checkPathAbsent, commandTask, type MenuTask, pathAnswer, validatePlanEdit } from './task.ts';
 
 // The menu's tasks for an existing cluster. Each runs a command that the user could also type.
 
@@ -120,15 +121,6 @@ const backupTask = ({ cluster }: Plan): MenuTask => ({
   command: (answers) => ['snapshot', 'save', pathAnswer(answers, 'file')],
 });
 
-const restoration: MenuTask = {
-  id: 'restore',
-  label: 'restore a snapshot',
-  description: 'replaces the data of all members, after a confirmation',
-  questions: [createTextQuestion('file', 'Snapshot file', '', checkPathExists)],
-  confirmation: 'here',
-  command: (answers) => ['snapshot', 'restore', pathAnswer(answers, 'file')],
-};
-
 export const recovery: MenuTask = {
   id: 'recover',
   label: 'repair the cluster',
@@ -213,7 +205,6 @@ export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup
     tasks: [
       commandTask('list the certificates', 'with their expiry dates', ['cert', 'list']),
       renewal,
-      ...credentialTasks(plan),
       ...(runtimeFor(plan).layout.hasMemberFiles ? [rotation(stage)] : []),
     ],
   },
@@ -223,7 +214,7 @@ export const taskGroups = ({ plan, stage }: ExistingCluster): readonly TaskGroup
     tasks: [
       backupTask(plan),
       commandTask('list the backups', 'on this machine and on the servers', ['snapshot', 'list']),
-      restoration,
+      restoreTask([]),
       scheduleTask,
       doctorTask,
       recovery,

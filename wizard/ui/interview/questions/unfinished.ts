@@ -44,11 +44,18 @@ function isSetupUnfinished(health: Health): boolean {
   return lacksFiles && health.plan.cluster.run !== 'external' && isEarly(health.stage) && countResponding(health) === 0;
 }
 
+/** Whether every member was stopped on purpose, or has never been started. */
+function isSwitchedOff({ cluster }: Health): boolean {
+  const { members = [] } = ifReadable(cluster)?.report ?? {};
+  return members.length > 0 && members.every(({ ended }) => ended === 'stopped' || ended === 'not-started');
+}
+
 export function stateLine(health: Health): string {
   const { plan, cluster } = health;
   if (isSetupUnfinished(health))
     return `the set-up of ${plan.cluster.name} is unfinished: not all files are written yet`;
   if (isNotInstalled(health)) return `${plan.cluster.name} is not installed yet`;
+  if (isSwitchedOff(health)) return `${plan.cluster.name} is ${isEarly(health.stage) ? 'not started yet' : 'stopped'}`;
   const { healthy = false } = ifReadable(cluster)?.report ?? {};
   const responding = countResponding(health);
   const state = healthy ? 'is healthy' : responding === 0 ? 'does not respond' : 'is not healthy';
@@ -58,7 +65,8 @@ export function stateLine(health: Health): string {
 /** Returns one line for each kind of problem. An unfinished set-up needs none: `stateLine` explains them all. */
 export function problemLines(health: Health, problems: readonly DoctorFinding[]): readonly string[] {
   if (isSetupUnfinished(health)) return [];
-  return groupFindings(problems, ({ code }) => code).map(([{ where, what }, ...others]) => {
+  const unsaid = problems.filter(({ code }) => code !== 'store-unreachable' || !isSwitchedOff(health));
+  return groupFindings(unsaid, ({ code }) => code).map(([{ where, what }, ...others]) => {
     const line = `${where.replace(health.dir + sep, '')}: ${what}`;
     return others.length === 0 ? line : `${line} (and ${others.length} more)`;
   });

@@ -17,7 +17,7 @@ import { etcdPath, requires } from '../../../../support/required-tools.ts';
 
 const init = ['init', '127.0.0.91', '--files-only'];
 
-async function filesFor(t: ExecutionContext, engine: string) {
+async function filesFor(t: ExecutionContext, engine: string, ...options: readonly string[]) {
   const dir = join(temporaryFolder(t), 'quorate');
   const run = (...words: string[]) => runHere(['--dir', dir, ...words]);
   const read = (path: string): string => readFileSync(join(dir, path), 'utf8');
@@ -25,7 +25,7 @@ async function filesFor(t: ExecutionContext, engine: string) {
     writeFileSync(join(dir, 'quorate.yaml'), read('quorate.yaml').replace(from, to));
     t.like(await run('apply', '--yes'), { code: 0 });
   };
-  const { code, stdout, stderr } = await run(...init, '--engine', engine);
+  const { code, stdout, stderr } = await run(...init, '--engine', engine, ...options);
   t.is(code, 0, stderr);
   return { dir, run, read, edit, printed: stdout + stderr };
 }
@@ -53,13 +53,13 @@ test.serial('no command but deploy runs ssh or suggests deploy, even while no me
   t.true(existsSync(join(bin, 'ssh.ran')));
 });
 
-test('files for etcd need no Quorate on the hosts, and compact the history unless it is kept', async (t) => {
-  const { dir, read, edit, printed } = await filesFor(t, 'etcd');
+test('without upkeep, files for etcd need no Quorate on the hosts, and compact the history unless it is kept', async (t) => {
+  const { dir, read, edit, printed } = await filesFor(t, 'etcd', '--set', 'upkeep.onHosts=false');
   t.regex(printed, /Backups +none/);
   t.false(existsSync(join(dir, 'members/m1/etc/systemd/system/quorate-upkeep.service')));
   t.regex(read('members/m1/etc/quorate/member.env'), /AUTO_COMPACTION_RETENTION="?24h/);
 
-  await edit(/$/, 'upkeep: { onHosts: true, keepHistory: true }\n');
+  await edit(/onHosts: false.*/, 'onHosts: true\n  keepHistory: true');
   t.notRegex(read('members/m1/etc/quorate/member.env'), /COMPACTION/);
   const program = /^ExecStart=(\S+)/m.exec(read('members/m1/etc/systemd/system/quorate-upkeep.service'))?.[1];
   t.is(program, '/opt/quorate-tools/current/bin/quorate');
@@ -78,7 +78,8 @@ for (const engine of ['included', 'etcd'])
       t.regex(guide, new RegExp(`^\\| .*[/\`]${name}\`.* \\| .{10,} \\|$`, 'm'));
       if (path.includes('/systemd/')) t.regex(read(`members/m1/${path}`), /^# .+\n# .*drop-in.*\n\[Unit\]/);
     }
-    t.is(guide.includes("private key of the store's `root`"), engine === 'included');
+    t.true(guide.includes("private key of the store's `root`"));
+    t.is(/use only them for the first start.*## 1\./s.test(guide), engine === 'etcd');
   });
 
 test('a changed setting is named, with one instruction for all hosts', async (t) => {
@@ -104,6 +105,7 @@ requires('etcd').test(
     const rewrite = ['deploy', '--script', join(dir, 'members'), '--etcd', etcdPath];
     const written = await run(
       ...init,
+      '--verbose',
       '--installers',
       '--etcd',
       etcdPath,

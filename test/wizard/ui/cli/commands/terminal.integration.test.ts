@@ -79,7 +79,7 @@ terminal.test(
     pane.press('Enter');
 
     const screen = await pane.shows(
-      /bob: read and write \/ada\/ \(role ada-writer\), until 2099-01-31[\s\S]*⏎ select\s*$/,
+      /bob: readwrite prefix \/ada\/ \(role ada-writer\), until 2099-01-31[\s\S]*⏎ select\s*$/,
     );
     t.false(screen.includes('correct horse'));
     t.false(existsSync(dir));
