@@ -611,7 +611,10 @@ test('the help of init has fewer than 70 lines, and its examples of --set are va
   t.true(stdout.split('\n').length < 70);
   const examples = stdout.match(/\S+\.\S+=\w+/g) ?? [];
   t.true(examples.length > 5);
-  for (const example of examples) await run(t, temporaryFolder(t), 'init --dry-run --set', example);
+  for (const example of examples) {
+    const format = example.startsWith('cluster.pod.') ? ' --static-pods' : '';
+    await run(t, temporaryFolder(t), `init ${filesOnly}${format} --dry-run --set`, example);
+  }
 });
 
 test('every argument and option of init has a row', (t) => {

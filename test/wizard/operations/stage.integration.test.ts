@@ -21,7 +21,7 @@ async function writtenForHosts(t: ExecutionContext) {
   }
   const record = (sections: object): void =>
     writeFileSync(join(dir, 'state.json'), JSON.stringify({ ...JSON.parse(read('state.json')), ...sections }));
-  await run(0, 'init 10.0.0.1 --files-only --engine etcd --key-type ecdsa-p256');
+  await run(0, 'init 10.0.0.1 --files-only --engine etcd --set upkeep.onHosts=false --key-type ecdsa-p256');
   return { dir, read, run, record };
 }
 

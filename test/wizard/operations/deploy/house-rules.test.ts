@@ -13,7 +13,8 @@ import { runHere } from '../../../support/quorate.ts';
 async function init(t: ExecutionContext, ...options: readonly string[]) {
   const dir = join(temporaryFolder(t), 'quorate');
   const run = (...words: string[]) => runHere(['--dir', dir, ...words]);
-  const result = await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd', ...options);
+  const onlyEtcd = ['--engine', 'etcd', '--set', 'upkeep.onHosts=false'];
+  const result = await run('init', '127.0.0.91', '--files-only', ...onlyEtcd, ...options);
   const read = (path: string): string => readFileSync(join(dir, 'members/m1/etc', path), 'utf8');
   return { ...result, dir, run, read };
 }

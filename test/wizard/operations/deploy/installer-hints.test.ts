@@ -1,4 +1,4 @@
-import { appendFile, mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import test from 'ava';
 import { ownArchitecture } from '../../../../wizard/members/packaging/platform.ts';
@@ -11,7 +11,7 @@ import { requires } from '../../../support/required-tools.ts';
 test('without SSH, commands say what they leave out', async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   const run = async (...words: string[]): Promise<string> => (await runHere(['--dir', dir, ...words])).stderr;
-  await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd');
+  await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd', '--set', 'upkeep.onHosts=false');
   const dropIns = join(dir, 'members/m1/etc/systemd/system/etcd.service.d');
   await mkdir(dropIns);
   await writeFile(join(dropIns, 'own.conf'), '[Service]\nNice=-5\n');
@@ -19,8 +19,7 @@ test('without SSH, commands say what they leave out', async (t) => {
   t.regex(written, /etcd\.service\.d\/own\.conf is not installed; .*cluster\.systemd/);
   t.notRegex(written, /bootstrap/);
 
-  await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
-  await run('apply');
+  await run('apply', '--set', 'upkeep.onHosts=true', '--yes');
   t.regex(await run('snapshot', 'list'), /^not all hosts could be asked; quorate status/);
 });
 
@@ -29,7 +28,7 @@ requires('etcd', 'ldd').test(
   async (t) => {
     const dir = join(temporaryFolder(t), 'quorate');
     const run = async (...words: string[]): Promise<string> => (await runHere(['--dir', dir, ...words])).stderr;
-    await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd');
+    await run('init', '127.0.0.91', '--files-only', '--engine', 'etcd', '--set', 'upkeep.onHosts=false');
     t.regex(await run('deploy', '--script', join(dir, 'members'), '--arch', 'arm64'), /--arch has no effect/);
     await run('apply', '--yes', ...acceptEtcd());
     const write = (...options: string[]): Promise<string> =>

@@ -224,7 +224,10 @@ for (const given of setups)
 for (const [given, expected] of [
   [{ run: 'local' }, /Data folder: data\/NAME, .*Key type: ecdsa-p384/s],
   [{ run: 'files', servers: 'a', engine: 'etcd' }, /Data folder: \/var\/lib\/etcd\n.*unit: no limit on memory/s],
-  [{ run: 'files', servers: 'a', fields: 'MemoryMax=4G keyType=rsa-2048' }, /unit: MemoryMax=4G\n.*type: rsa-2048/s],
+  [
+    { run: 'files', servers: 'a', fields: 'MemoryMax=4G pki.keyType=rsa-2048' },
+    /unit: MemoryMax=4G\n.*type: rsa-2048/s,
+  ],
 ] as const)
   test(`"Change something" shows the values that apply: ${JSON.stringify(given)}`, async (t) => {
     const state = await afterVisits([], given);
