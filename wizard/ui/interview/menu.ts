@@ -6,10 +6,11 @@ import { openWorkspace } from '../../members/workspace.ts';
 import { observeHealth } from '../../operations/health/observe.ts';
 import { findProblems } from '../../operations/health/problems.ts';
 import {
-  describeLocalBackups,
+  describeBackups,
   type ListedBackup,
   latestFirst,
   listHostBackups,
+  listLocalBackups,
 } from '../../operations/recovery/backup-locations.ts';
 import { hasSystemd } from '../../operations/timer/timer.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -40,7 +41,7 @@ async function listBackups(context: Context, plan: Plan): Promise<readonly Liste
     terminal.progress('listing the backups');
     const { backups, unreachable } = await listHostBackups(workspace);
     for (const { member, reason } of unreachable) terminal.warn(`the list lacks the backups of ${member}: ${reason}`);
-    return latestFirst([...(await describeLocalBackups(workspace)), ...backups]);
+    return latestFirst([...(await describeBackups(workspace, await listLocalBackups(workspace))), ...backups]);
   });
   return found ?? [];
 }
