@@ -32,6 +32,10 @@ const runModeNames: Readonly<Record<RunMode, string>> = {
 /** The most lines of users that the summary has. More would scroll it off the screen. */
 const maxUserLines = 5;
 const maxNamesInLine = 8;
+const maxAccessLength = 160;
+
+const shortenAccess = (access: string): string =>
+  access.length > maxAccessLength ? `${access.slice(0, maxAccessLength)}… (shortened)` : access;
 
 /** Returns a line for each kind of access, with the users who have it. */
 function userLines(plan: Plan): readonly string[] {
@@ -39,7 +43,7 @@ function userLines(plan: Plan): readonly string[] {
   const lines = groups.slice(0, maxUserLines).map(([access, users]) => {
     const names = users.map(({ name }) => name);
     const more = names.length > maxNamesInLine ? ` and ${names.length - maxNamesInLine} more` : '';
-    return `${names.slice(0, maxNamesInLine).join(', ')}${more}: ${access}`;
+    return `${names.slice(0, maxNamesInLine).join(', ')}${more}: ${shortenAccess(access)}`;
   });
   const omitted = groups.slice(maxUserLines).flatMap(([, users]) => users).length;
   if (omitted > 0) return [...lines, `and ${pluralize(omitted, 'more user')}`];
@@ -51,12 +55,15 @@ function memberLine(member: Member): string {
   return printMemberLine(member) + login;
 }
 
-/** Members that need no explanation share a line, so that the summary fits a small screen. */
+/** Members that need no explanation share a line, and many share one in pairs, so that the summary fits a small screen. */
 function memberLines({ members }: Plan): readonly string[] {
   const isUsual = ({ clientPort, peerPort, local, ssh }: Member): boolean =>
     clientPort === 2379 && peerPort === 2380 && !local && ssh === undefined;
-  if (members.length === 1 || !members.every(isUsual)) return members.map(memberLine);
-  return [members.map(({ name, host }) => `${name} ${host}`).join(', ')];
+  if (members.length > 1 && members.every(isUsual))
+    return [members.map(({ name, host }) => `${name} ${host}`).join(', ')];
+  const perLine = members.length > 3 ? 2 : 1;
+  const lines = Map.groupBy(members, (_, at) => Math.floor(at / perLine));
+  return [...lines.values()].map((line) => line.map(memberLine).join('; '));
 }
 
 function backupFacts(plan: Plan): readonly Fact[] {
