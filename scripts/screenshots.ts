@@ -110,7 +110,7 @@ async function capturePortal(browser: Browser): Promise<void> {
     await user.getByRole('heading', { name: 'Waiting for an administrator' }).waitFor();
     await admin.goto(JSON.parse(quorate('portal', 'admin', '--json')).link);
     await admin.locator('blockquote').waitFor();
-    await admin.screenshot({ path: join(images, 'portal.png') });
+    await admin.screenshot({ path: join(images, 'portal.png'), fullPage: true });
   } finally {
     portal.kill();
   }

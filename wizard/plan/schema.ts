@@ -182,7 +182,7 @@ export const clusterSchema = z.strictObject({
    * `etcdPath`, it only names the etcd that is there.
    */
   etcdVersion: stringWithRule(etcdVersionRule).exactOptional(),
-  /** The etcd binary that the hosts already have. Quorate then installs none. */
+  /** The etcd binary of local members, or that which the hosts already have. Quorate then installs none. */
   etcdPath: stringWithRule(etcdPathRule).exactOptional(),
   /** TLS 1.2 cipher suites; by default the engine's. */
   cipherSuites: z.array(z.enum(cipherSuites)).min(1).exactOptional(),

@@ -148,10 +148,13 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   await take('find problems', ended);
   await again();
 
-  await open(pane, 'backup/restore a snapshot', /\? Snapshot file/);
+  await open(pane, 'backup/restore a snapshot', /\? Which backup/);
+  await choose(pane, 'Which backup', 'another file');
+  await pane.shows(/\? Snapshot file/);
   answer(pane, `${dir}/nothing.db`);
   await pane.shows(/does not exist/);
   answer(pane, backup);
+  await choose(pane, 'What do you want to restore', 'the whole store');
   await pane.shows(/Run it\?/);
   pane.press('Enter');
   await pane.shows(/a restore discards all that was written.*Return \S+ to /s);
@@ -161,8 +164,9 @@ terminal.test("the menu's tasks work on a running local cluster, from status to 
   t.is((await quorate(['down', '--dir', dir])).code, 0);
   renameSync(`${dir}/data`, `${dir}/data.before`);
   await again();
-  await open(pane, 'backup/restore a snapshot', /\? Snapshot file/);
-  answer(pane, backup);
+  await open(pane, 'backup/restore a snapshot', /\? Which backup/);
+  await choose(pane, 'Which backup', 'backup.db');
+  await choose(pane, 'What do you want to restore', 'the whole store');
   await pane.shows(/Run it\?/);
   pane.press('Enter');
   await take('restore', ended);
