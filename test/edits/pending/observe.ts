@@ -106,7 +106,8 @@ function describeFile(path: string, content: Buffer, count: number): Entry[] {
   if (path.endsWith('.crt')) return [version, ...describeCertificate(path, content)];
   if (path.endsWith('.copy'))
     return [[path, `${content.toString('latin1').match(/^-> X25519 /gm)?.length} recipients`]];
-  if (/^run\/(\w[\w-]*\.out|saved-snapshots|access-in-store|portal-process\.json)$/.test(path)) return [];
+  if (/^run\/(\w[\w-]*\.out|saved-snapshots|named-snapshots\.json|access-in-store|portal-process\.json)$/.test(path))
+    return [];
   if (/\.(key|der|crl|password|pid|started|db|csr)$|^run\/end-dates\.json$/.test(path)) return [version];
   if (path.endsWith('initial-access.json')) return describeInitialAccess(path, content);
   return [[path, sortLines(content.toString().replace(/(?<=^ *password:|vector\(time\(\)\) >) .*/gm, ''))]];

@@ -94,6 +94,7 @@ const cases: readonly ProblemCase[] = [
   {
     code: 'store-unreachable',
     text: /no member is running/,
+    menuText: /^demo is stopped$/,
     next: 'up --detach',
     task: 'start the members',
     healthy: false,

@@ -10,7 +10,7 @@ import type { Health } from '../../../../wizard/operations/health/health.ts';
 import { observeHealth } from '../../../../wizard/operations/health/observe.ts';
 import { findProblems } from '../../../../wizard/operations/health/problems.ts';
 import { parsePlanText } from '../../../../wizard/plan/parse.ts';
-import { problemLines, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
+import { problemLines, stateLine, suggestTasks } from '../../../../wizard/ui/interview/questions/unfinished.ts';
 import { Downloads } from '../../../../wizard/util/cached.ts';
 import type { TestCluster } from '../../../support/local-cluster.ts';
 
@@ -26,6 +26,8 @@ export interface ExpectedProblem {
   readonly exitCodes: { readonly status: number; readonly doctor: number };
   /** Where doctor has a more detailed finding. */
   readonly doctorCode?: DoctorCode;
+  /** What the menu says instead of `text`. */
+  readonly menuText?: RegExp;
 }
 
 type JsonFinding = Readonly<Record<'code' | 'where' | 'what' | 'next', string>>;
@@ -95,7 +97,7 @@ export async function checkReports(
 
   const health = await observeSilently(t, cluster);
   const problems = findProblems(health, new Date());
-  t.regex(problemLines(health, problems).join('\n'), text);
+  t.regex([stateLine(health), ...problemLines(health, problems)].join('\n'), expected.menuText ?? text);
   const offered = suggestTasks(problems, health.rotation.stage).map(({ label }) => label);
   t.true(offered.includes(expected.task), `${code} in the menu: ${offered}`);
 }

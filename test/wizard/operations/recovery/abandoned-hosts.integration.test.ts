@@ -43,7 +43,7 @@ async function abandonHost(t: ExecutionContext) {
     [serialNumber.toLowerCase()],
   );
   await recordAbandonedHosts(onDisk(dir), before.plan.members.slice(1), spared, now());
-  await runOk('apply --yes');
+  await runOk('apply');
   return { cluster, runOk, before, after, spared, serialNumber };
 }
 

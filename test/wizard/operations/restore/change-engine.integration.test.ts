@@ -34,7 +34,7 @@ requires('etcd', 'etcdctl').test('a snapshot migrates keys and access to the oth
     const refused = await cluster.run(['plan']);
     t.regex(refused.stdout, /cluster\.engine +can't be changed, because the cluster was started with engine/);
     t.is(refused.code, 1);
-    t.notRegex(await run('snapshot', 'restore', file), /sign in with a password/);
+    t.notRegex(await run('snapshot', 'restore', file, '--yes'), /sign in with a password/);
     await run('up', '-d');
     await asApp(async (client) => {
       t.is(text((await client.get('/app/hello'))?.value), 'world');
