@@ -47,7 +47,7 @@ test("while the portal is stopped, the log is current only if DIR has the portal
   const { dir } = cluster;
   const port = await freePort();
   cluster.writePlan((text) => `${text}portal: { host: localhost, port: ${port} }\n`);
-  t.like(await cluster.run(['apply', '--yes']), { code: 0 });
+  t.like(await cluster.run(['apply']), { code: 0 });
   t.like(await cluster.run(['up', '--detach']), { code: 0 });
   const { plan } = parsePlanText(readFileSync(cluster.at('quorate.yaml'), 'utf8'), 'quorate.yaml');
   const site = await openDirSite(rootClient(t, cluster), testWorkspace(dir, plan), { copies: 'all' });

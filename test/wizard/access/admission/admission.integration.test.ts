@@ -44,7 +44,7 @@ test.serial('apply refuses a stored request for a compromised key before it chan
   await run(t, site.dir, 'cert revoke eve --reason key-compromise --yes');
   rmSync(join(site.dir, 'users/eve/eve.crt'));
   const before = contentsOf(site);
-  t.regex(await attempt(site, 'apply --yes', 350), /the key of eve is compromised/);
+  t.regex(await attempt(site, 'apply', 350), /the key of eve is compromised/);
   t.deepEqual(contentsOf(site), before);
   t.regex(await approveCsr(site, 'eve', newKey()), /issued a certificate for eve/);
 });
@@ -55,7 +55,7 @@ test.serial("the portal's revoked CA gets a new key although its certificate was
   const key = readKey(site, 'portal/clients-ca.key');
   await run(t, site.dir, `cert revoke ${certificateAt(site, path).serialNumber} --yes`);
   rmSync(join(site.dir, path));
-  await run(t, site.dir, 'apply --yes');
+  await run(t, site.dir, 'apply');
   t.false(certificateAt(site, path).checkPrivateKey(key));
 });
 
@@ -68,13 +68,13 @@ for (const [state, file, change, error] of [
 ] as const)
   test.serial(`nothing is issued while ${file} is ${state}`, async (t) => {
     const site = await createSite(t);
-    await run(t, site.dir, 'apply --yes');
+    await run(t, site.dir, 'apply');
     change(join(site.dir, 'pki', file));
     const before = contentsOf(site);
-    for (const line of ['apply --yes', 'cert renew app', 'cert issue client eve', 'user add eve --role dev'])
+    for (const line of ['apply', 'cert renew app', 'cert issue client eve', 'user add eve --role dev'])
       t.regex(await attempt(site, line, 350), error, line);
     t.regex(await approveCsr(site, 'eve', newKey()), error);
-    await attempt(site, 'apply --yes');
+    await attempt(site, 'apply');
     t.deepEqual(contentsOf(site), before);
     for (const word of ['status', 'doctor']) {
       const { stdout, stderr } = await runHere([word, '--json', '--dir', site.dir]);

@@ -83,10 +83,10 @@ type Route<Place> = (place: Place, key: KeyObject) => Promise<unknown>;
 
 /** These may skip the certificate or replace its key, where the others have to refuse. */
 const automaticRoutes: Record<string, Route<Site>> = {
-  'apply near the expiry': (site) => attempt(site, 'apply --yes', 350),
+  'apply near the expiry': (site) => attempt(site, 'apply', 350),
   'apply without the certificate': async (site) => {
     rmSync(join(site.dir, kitCertificate));
-    await runAll(site, 'apply --yes');
+    await runAll(site, 'apply');
   },
   upkeep: async (site) => {
     const before = serialOf(site, 'users/other/other.crt');
