@@ -44,8 +44,7 @@ test('commands for one user open no file of another user', async (t) => {
   for (const command of commands) {
     const paths = await pathsOf(async () => {
       const { code, stderr } = await cluster.run(command);
-      // A user can't be removed from a cluster that is stopped, which is found last.
-      t.is(code, command[1] === 'remove' ? 1 : 0, stderr);
+      t.is(code, 0, stderr);
     });
     const inDir = [...paths].map((path) => relative(cluster.dir, path));
     t.true(inDir.includes('quorate.yaml'));
