@@ -137,6 +137,7 @@ export const withoutRow: Readonly<Record<string, readonly string[]>> = {
     'init --files-only',
     'init --installers',
     'init --static-pods',
+    'init --statefulset',
     'cert ca-import',
     'cert ca-install',
   ],

@@ -30,6 +30,7 @@ const downloads = test.macro(async (t, hosts: object, version: string, fields: o
   const context: Partial<HostContext> = {
     plan,
     dir,
+    dirState: onDisk(dir),
     layout,
     signal: AbortSignal.timeout(60_000),
     report: silentReporter,

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import test, { type ExecutionContext } from 'ava';
+import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { silentReporter } from '../../../../wizard/dir/session.ts';
 import { ownCode } from '../../../../wizard/members/packaging/contents.ts';
 import { packCompressedTar } from '../../../../wizard/members/packaging/tar.ts';
@@ -35,9 +36,11 @@ async function resolve(t: ExecutionContext, fields: Partial<Plan['cluster']>, re
   });
   const [peer, target] = [inspect('m1', reports[0]), inspect('m2', reports[1])];
   const layout = hostLayoutFor(plan);
+  const dir = temporaryFolder(t);
   const context = {
     plan,
-    dir: temporaryFolder(t),
+    dir,
+    dirState: onDisk(dir),
     layout,
     signal: new AbortController().signal,
     report: silentReporter,

@@ -140,8 +140,9 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
   ['apply --for', withValue("to add the application's user and kit", 'user add NAME --for', '--for')],
   ['apply --ca-cert, apply --ca-key', replaceCa],
   ['apply --files-only', useFilesOnly],
+  ['apply --service-user', edit('set cluster.systemd.Service.User, before the first installation')],
   ['apply --installers, apply --arch', writeInstallers],
-  ['apply --name, apply --engine, apply --static-pods', moveData],
+  ['apply --name, apply --engine, apply --static-pods, apply --statefulset', moveData],
 
   // The user might guess a similar command that can't be undone.
   ['member update, member edit, member move', edit("change the member's host, ports or addresses")],
