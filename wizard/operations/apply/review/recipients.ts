@@ -1,4 +1,4 @@
-// Lists the edits of a user's `recipient`. Whoever has that age key can open the user's kit. Pure.
+// Lists the edits of a user's `recipient`. That age key opens the user's kit. Pure.
 
 import { byName } from '../../../access/desired/facts.ts';
 import { entryPath } from '../../../plan/differences.ts';
