@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import test from 'ava';
 import { EtcdClient } from '#cluster';
 import { runDoctor } from '../../../support/final-checks/doctor.ts';
 import { appliedCluster } from '../../../support/local-cluster.ts';
@@ -44,4 +45,29 @@ requires('etcd', 'etcdctl').test('a snapshot migrates keys and access to the oth
     await run('access', 'plan', '--prune');
     t.like(await runDoctor(cluster.run), { code: 0 });
   }
+});
+
+test('a restore for another engine lets no member leave, because its certificates would stay valid', async (t) => {
+  const cluster = await appliedCluster(t, { count: 2, keyType: 'ecdsa-p256' });
+  const file = cluster.at('backup.db');
+  for (const words of [['up', '-d'], ['snapshot', 'save', file], ['down']])
+    t.like(await cluster.run(words), { code: 0 });
+  const applied = readFileSync(cluster.at('quorate.yaml'), 'utf8');
+  const moved = applied.replace('engine: included', 'engine: etcd');
+  for (const plan of [
+    moved.replace(/.*name: m2.*\n/, ''),
+    moved.replace('name: m2,', '$& removed: true,'),
+    moved.replace('m2, host: 127.0.0.1', 'm2, host: 127.0.0.2, replaces: 127.0.0.1'),
+  ]) {
+    cluster.writePlan(() => plan);
+    for (const words of [
+      ['snapshot', 'restore'],
+      ['recover', '--backup'],
+    ]) {
+      const { code, stderr } = await cluster.run([...words, file, '--yes']);
+      t.regex(stderr, /a restore can't remove or replace m2/);
+      t.is(code, 1);
+    }
+  }
+  cluster.writePlan(() => applied);
 });
