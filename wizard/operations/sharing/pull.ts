@@ -105,8 +105,9 @@ export async function fetchLatestDirCopies(
   cluster?: string,
 ): Promise<LatestDirCopies> {
   return withTemporaryFolder(async (folder) => {
+    // The host of a member that has yet to join has no copy, and sends an empty archive.
     const script =
-      'cd /var/backups && ls quorate*/dir.copy >/dev/null 2>&1 || { echo "it has no copy of DIR" >&2; exit 1; }; tar -cf - quorate*/dir.copy | gzip -1';
+      'if { cd /var/backups && ls quorate*/dir.copy; } >/dev/null 2>&1; then tar -cf - quorate*/dir.copy; fi | gzip -1';
     const fetch = async (host: SshTarget, at: number): Promise<void> => {
       const shell = await openRootShell(plan, { ...host, ssh: host.ssh ?? host.host }, session);
       const output = (chunks: AsyncIterable<Buffer>) => unpackStream(chunks, join(folder, String(at)), maxDirCopyBytes);
