@@ -18,7 +18,7 @@ import type { DirState } from './dir-state.ts';
 import { currentJob } from './job.ts';
 import { appliedPlanFile } from './layout.ts';
 import { StateSection } from './state.ts';
-import { findRestoredAccess } from './superseded-plans.ts';
+import { findSupersession } from './superseded-plans.ts';
 
 /** The fields that a command has edited. `pull` repeats the edit in a plan that lacks it. */
 const editSchema = z.object({ before: z.unknown(), after: z.unknown() });
@@ -104,13 +104,15 @@ async function findSupersededPlan(
   record: PlanRecord,
   text: string,
 ): Promise<WizardError | undefined> {
-  const restored = await findRestoredAccess(dirState, record, text);
-  if (restored.length === 0) return undefined;
-  const what = `the plan is outdated: a later one was applied\nit would give withdrawn access back: ${formatFields(restored)}`;
+  const { gains } = (await findSupersession(dirState, record, text)) ?? {};
+  if (gains === undefined) return undefined;
+  const effect =
+    gains.length > 0 ? `give withdrawn access back: ${formatFields(gains)}` : 'undo the edits of later commits';
+  const what = `the plan is outdated: a later one was applied\nit would ${effect}`;
   const update = currentJob()
     ? [{ text: 'run the job for the newest commit' }]
     : updateSteps(dirState, record.text ?? '').slice(0, 1);
-  const onPurpose = 'to give the access back, make a new commit, as git revert does, or add a comment to the plan';
+  const onPurpose = 'to go back on purpose, make a new commit, as git revert does, or add a comment to the plan';
   return new WizardError('plan-refused', what, { fields: ['revision'], hint: [...update, { text: onPurpose }] });
 }
 
@@ -134,7 +136,7 @@ export async function findOutdatedPlan(
       fields: ['revision'],
       hint:
         record.text === undefined
-          ? `use the current plan; or add the changes that you want to keep to this one, and set revision: ${latest}`
+          ? 'use the current plan, and make your edits there'
           : updateSteps(dirState, record.text),
     },
   );

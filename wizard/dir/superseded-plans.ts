@@ -82,26 +82,33 @@ function findGains(recorded: string, text: string): readonly string[] {
   }
 }
 
+export interface Supersession {
+  /** The fields with which the plan would give access back. Empty only if a later commit has superseded it. */
+  readonly gains: readonly string[];
+}
+
 /**
- * Returns the fields with which a superseded plan would give access back, or nothing if the plan may be applied.
+ * Returns undefined if the plan may be applied.
  *
- * A plan is superseded if another was applied after it, and it comes from the same commit as then, or from none. So is
- * the plan of a commit that precedes an applied one. `git revert` restores an earlier text in a new commit, and passes.
+ * The plan of a commit is superseded once another plan from a later commit has been applied. Applying it could delete
+ * the users who have joined since. A plan that only an uncommitted edit has replaced may be an undo, and so counts as
+ * superseded only if it gives access back. `git revert` restores an earlier text in a new commit, and always passes.
  */
-export async function findRestoredAccess(
+export async function findSupersession(
   dirState: DirState,
   record: PlanRecord,
   text: string,
-): Promise<readonly string[]> {
-  if (record.text === undefined || text === record.text) return [];
+): Promise<Supersession | undefined> {
+  if (record.text === undefined || text === record.text) return undefined;
   const { plans, earlierCommits } = await readLog(dirState);
   const own = hashOf(text);
   const same = plans.filter((entry) => entry.hash === own);
   // An apply that has failed or was interrupted can be repeated.
-  if (plans.at(-1)?.hash === own || same.length + earlierCommits.length === 0) return [];
+  if (plans.at(-1)?.hash === own || same.length + earlierCommits.length === 0) return undefined;
   const gains = (await hasAccessHistory(dirState.dir)) ? findGains(record.text, text) : [];
-  if (gains.length === 0) return [];
+  const hasLaterCommit = (plans.findLast(({ commit }) => commit !== undefined)?.hash ?? own) !== own;
+  if (gains.length === 0 && !hasLaterCommit) return undefined;
   const { commit } = await findPlanOrigin(dirState.dir, text);
-  if (commit === undefined) return same.length > 0 ? gains : [];
-  return earlierCommits.includes(commit) || same.some((entry) => entry.commit === commit) ? gains : [];
+  if (commit === undefined) return same.length > 0 && gains.length > 0 ? { gains } : undefined;
+  return earlierCommits.includes(commit) || same.some((entry) => entry.commit === commit) ? { gains } : undefined;
 }

@@ -5,7 +5,7 @@ import { PkiError } from '#pki';
 import { readRecord } from '../../dir/applied-plan.ts';
 import { type DirState, textOf } from '../../dir/dir-state.ts';
 import { type LoggedEdit, readLaterEdits } from '../../dir/revisions.ts';
-import { countReplacements, findRestoredAccess, isFromNewCommit } from '../../dir/superseded-plans.ts';
+import { countReplacements, findSupersession, isFromNewCommit } from '../../dir/superseded-plans.ts';
 import { isMapping } from '../../plan/differences.ts';
 import { mergeEdits } from '../../plan/merge.ts';
 import { revisionOf, withRevision } from '../../plan/revision.ts';
@@ -50,7 +50,7 @@ async function isEarlierVersion(own: DirState, pulled: DirState, written: string
   const record = await readRecord(own);
   if (record.text === undefined || revisionOf(written) < revisionOf(record.text)) return replacements > 0;
   if (replacements > ((await ifIntact(countReplacements(own, written))) ?? 0)) return true;
-  return ((await ifIntact(findRestoredAccess(own, record, written))) ?? []).length > 0;
+  return (await ifIntact(findSupersession(own, record, written))) !== undefined;
 }
 
 /** DIR may have another cluster, or a plan that merely names the hosts to pull from. Neither counts as an edit. */

@@ -82,7 +82,7 @@ for (const engine of bothEngines) {
   });
 }
 
-requires('etcdctl', 'git').serial('a superseded plan gives access back only from a new commit', async (t) => {
+requires('etcdctl', 'git').serial('an earlier plan returns only in a new commit', async (t) => {
   const { exits, read, writePlan, edit, writes, dir } = await runningCluster(t, 'included');
   const git = (line: string) =>
     execute('git', ['-C', dir, '-c', 'user.name=Test', '-c', 'user.email=test@example.org', ...line.split(' ')]);
@@ -111,6 +111,21 @@ requires('etcdctl', 'git').serial('a superseded plan gives access back only from
   for (const line of ['checkout main', 'revert --no-edit HEAD']) await git(line);
   await exits(0, 'apply --yes');
   t.true(await writes('app', '/app/a'));
+
+  // The earlier commit would give nothing back, but delete a user.
+  edit('users: [', 'users: [{ name: ann, roles: [writer] }, ');
+  await git('commit -am Join');
+  await exits(0, 'apply --yes');
+  await git('checkout main~');
+  t.regex(await exits(1, 'apply --yes'), /the plan is outdated.*undo the edits of later commits/s);
+  t.true(await writes('ann', '/app/a'));
+
+  // An edit that was applied without a commit can be undone.
+  await git('checkout main');
+  edit('users: [', 'users: [{ name: bob, roles: [writer] }, ');
+  await exits(0, 'apply --yes');
+  await git('checkout quorate.yaml');
+  await exits(0, 'apply --yes');
 });
 
 const routes = ['apply --yes', 'up -d --yes', 'bootstrap --yes', 'access apply --yes'];
