@@ -1,7 +1,7 @@
 // `node --import kill-hook.ts`: kills the process before its Nth side effect, N being KILL_AT. Side effects are renames
 // and links, by which files are written, child processes, and requests to the store. Counting hits the same place in a
 // replay, as a timer would not. With KILL_AT_WRITE, requests that only read are not counted, nor are locks. With
-// KILL_AFTER, kills it once it has printed that text.
+// KILL_AFTER, kills it once it has printed that text. KILL_SIGNAL replaces SIGKILL at a side effect.
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import http2 from 'node:http2';
@@ -21,7 +21,7 @@ function counted<Args extends unknown[], Result>(original: (...args: Args) => Re
   return (...args) => {
     if (countsWrites && noWrite.test(JSON.stringify(args))) return original(...args);
     effects += 1;
-    if (effects === killAt) process.kill(process.pid, 'SIGKILL');
+    if (effects === killAt) process.kill(process.pid, process.env.KILL_SIGNAL ?? 'SIGKILL');
     return original(...args);
   };
 }

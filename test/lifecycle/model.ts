@@ -57,9 +57,11 @@ export interface Model {
   readonly version: 'released' | 'installed' | 'current';
   /** Whether a step has broken a member. A later step may have had to repair that. */
   readonly hadOutage: boolean;
+  /** Whether the members run the etcd in PATH, and not yet its next minor version. */
+  readonly hasFirstEtcd: boolean;
 }
 
-export const initialModel = ({ members, hosts, portal, sso, released }: Setup): Model => ({
+export const initialModel = ({ engine, members, hosts, portal, sso, released }: Setup): Model => ({
   users: {
     ann: { role: 'editor', invited: false, revoked: false },
     ...(portal ? { bob: { role: 'root', invited: true, revoked: false } } : {}),
@@ -75,6 +77,7 @@ export const initialModel = ({ members, hosts, portal, sso, released }: Setup): 
   copy: 'current',
   version: released ? 'released' : 'current',
   hadOutage: false,
+  hasFirstEtcd: engine === 'etcd',
 });
 
 export const without = <Value>(record: Readonly<Record<string, Value>>, key: string): Record<string, Value> =>

@@ -10,8 +10,8 @@ import { Violation } from './violation.ts';
 
 /** The parts of the plan that steps edit. */
 export interface EditablePlan {
-  cluster: { name: string; engine: string; dataDir?: string; settings?: Record<string, number> };
-  members: { name: string; addresses?: string[] }[];
+  cluster: { name: string; engine: string; etcdVersion?: string; dataDir?: string; settings?: Record<string, number> };
+  members: { name: string; addresses?: string[]; removed?: boolean; replaces?: string }[];
   admins?: readonly object[];
   upkeep?: object;
   portal?: {

@@ -1,12 +1,25 @@
 // Edits of the plan, which steps combine. Each is one word, such as `san` or `role=ann,reader`.
 
+import { setTimeout as delay } from 'node:timers/promises';
+import which from 'which';
+import { versionOfEtcd } from '../support/flawed-etcd.ts';
 import { checkServedName } from './convergence.ts';
 import { checkRequestLimit } from './invariants.ts';
-import { hostsWithoutMember, type Model, memberNames, type Role, rolesOf, withUser } from './model.ts';
+import {
+  hostsWithoutMember,
+  type Model,
+  memberNames,
+  type Role,
+  rolesOf,
+  spareHost,
+  without,
+  withUser,
+} from './model.ts';
 import { onSpareHost } from './operations/members.ts';
 import { type Args, always, combine, unchanged, when } from './operations/operation.ts';
 import { freeNames, inPlan, withoutUser } from './operations/users.ts';
 import type { EditablePlan } from './operator.ts';
+import { Violation } from './violation.ts';
 import type { World } from './world.ts';
 
 interface PlanEdit {
@@ -22,6 +35,9 @@ const requestBytes = 120_000;
 const allowsRequest = ({ cluster }: EditablePlan): boolean =>
   (cluster.settings?.[limitSetting] ?? Number.POSITIVE_INFINITY) > requestBytes;
 
+/** Longer than a job takes on a busy machine. */
+const contractMs = 60_000;
+
 const planEdits = {
   /** Adds one or two members. */
   members: {
@@ -33,6 +49,52 @@ const planEdits = {
     write(plan, names, { model, site }) {
       const hosts = hostsWithoutMember(model);
       plan.members.push(...names.map((name, at) => ({ name, ...site.memberFields(hosts[at] ?? 0) })));
+    },
+  },
+
+  removed: {
+    choices: ({ members }) => when(Object.keys(members).length > 1, combine(Object.keys(members))),
+    next: (model, [name = '']) => ({ ...model, members: without(model.members, name), copy: 'old' }),
+    write({ members }, [name]) {
+      for (const member of members) if (member.name === name) member.removed = true;
+    },
+    async conclude(_plan, [name = ''], world) {
+      await world.forgetOutageOf(name);
+      await world.operator.editPlan((plan) => {
+        plan.members = plan.members.filter(({ removed }) => !removed);
+      });
+    },
+  },
+
+  replaced: {
+    choices: (model) =>
+      when(
+        Object.keys(model.members).length > 2 && spareHost(model) !== undefined,
+        combine(Object.keys(model.members)),
+      ),
+    next: (model, [name = '']) => onSpareHost(model, name),
+    write(plan, [name = ''], { site, model, target }) {
+      const fields = {
+        ...site.memberFields(target.members[name] ?? 0),
+        replaces: site.address(model.members[name] ?? 0),
+      };
+      plan.members = plan.members.map((member) => (member.name === name ? { ...member, ...fields } : member));
+    },
+    conclude: (_plan, [name = ''], world) => world.forgetOutageOf(name),
+  },
+
+  /** Upgrades etcd to its next minor version, which has to be in PATH under a name such as `etcd-3.5`. */
+  etcd: {
+    choices: ({ hasFirstEtcd }) => when(hasFirstEtcd),
+    next: (model) => ({ ...model, hasFirstEtcd: false, copy: 'old' }),
+    write({ cluster }, _values, { site }) {
+      const binary = which.sync(`etcd-3.${Number(versionOfEtcd().split('.')[1]) + 1}`);
+      site.useEtcd?.(binary);
+      cluster.etcdVersion = versionOfEtcd(binary);
+    },
+    async conclude({ cluster }, _values, world) {
+      for (const line of await world.askAsRoot('convergence', ['endpoint', 'status']))
+        if (!line.includes(`, ${cluster.etcdVersion}, `)) throw new Violation('convergence', `not upgraded: ${line}`);
     },
   },
 
@@ -100,6 +162,25 @@ const planEdits = {
     },
   },
 
+  /** Makes a user root until a date, which then passes. */
+  until: {
+    choices: (model) => combine(inPlan(model).filter((name) => model.users[name]?.role !== 'root')),
+    next: (model) => ({ ...model, copy: 'old' }),
+    write({ access }, [name]) {
+      for (const user of access.users.filter((each) => each.name === name)) {
+        user.roles = [...new Set([...user.roles, 'root'])];
+        user.until = { root: new Date(Date.now() + contractMs).toISOString().replace(/\.\d+/, '') };
+      }
+    },
+    async conclude({ access }, [name = ''], world) {
+      const end = Date.parse(access.users.find((each) => each.name === name)?.until?.root ?? '');
+      const held = await world.askAsRoot('convergence', ['user', 'get', name]);
+      if (!/\broot\b/.test(held.join()) && Date.now() < end) throw new Violation('convergence', `${name} is not root`);
+      await delay(end - Date.now());
+      await world.operator.run(['upkeep']);
+    },
+  },
+
   'no-user': {
     choices: (model) => combine(inPlan(model)),
     next: (model, [name = '']) => withoutUser(model, name),
@@ -123,11 +204,17 @@ const groups: readonly (readonly EditName[])[] = [
   ['role', 'no-user'],
 ];
 
-export function possibleEdits(model: Model): readonly Args[] {
-  const wordsOf = (name: EditName): Args =>
-    planEdits[name].choices(model).map((values) => (values.length === 0 ? name : `${name}=${values.join()}`));
-  return groups.map((names) => names.flatMap(wordsOf));
-}
+export const choicesOfEdit = (name: EditName, model: Model): readonly Args[] => planEdits[name].choices(model);
+
+const wordsOf = (name: EditName, model: Model): Args =>
+  choicesOfEdit(name, model).map((values) => (values.length === 0 ? name : `${name}=${values.join()}`));
+
+export const possibleEdits = (model: Model): readonly Args[] =>
+  groups.map((names) => names.flatMap((name) => wordsOf(name, model)));
+
+/** A job makes one edit of any kind. */
+export const editsForJobs = (model: Model): Args =>
+  (Object.keys(planEdits) as EditName[]).flatMap((name) => wordsOf(name, model));
 
 function parseEdit(word: string): { readonly edit: PlanEdit; readonly values: Args } {
   const [name, values] = word.split('=');

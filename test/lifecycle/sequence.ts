@@ -3,6 +3,7 @@ import { certificateOperations } from './operations/certificates.ts';
 import { editOperations } from './operations/edits.ts';
 import { events } from './operations/events.ts';
 import { grantOperations } from './operations/grants.ts';
+import { jobOperations } from './operations/jobs.ts';
 import { lostDirOperations } from './operations/lost-dir.ts';
 import { maintenanceOperations } from './operations/maintenance.ts';
 import { memberOperations } from './operations/members.ts';
@@ -24,6 +25,7 @@ const table = {
   ...memberOperations,
   ...maintenanceOperations,
   ...editOperations,
+  ...jobOperations,
   ...events,
   ...lostDirOperations,
   ...recoveryOperations,

@@ -19,8 +19,7 @@ export class ServerSite implements Site {
   readonly kind = 'servers';
   readonly clusterFields: object;
   readonly portalFields: Site['portalFields'];
-  readonly deployArgs: readonly string[];
-  readonly releaseArgs: readonly string[];
+  releaseArgs: readonly string[];
   readonly removeArgs = ['deploy', '--remove', '--data', '--yes'];
   readonly #booted: Booted;
   readonly #teardowns: Teardowns;
@@ -36,7 +35,14 @@ export class ServerSite implements Site {
     this.clusterFields = { run: 'systemd', ssh: { config: booted.sshConfig } };
     this.portalFields = engine === 'etcd' ? { host: adminAddress } : undefined;
     this.releaseArgs = programOf(engine);
-    this.deployArgs = ['deploy', '--yes', ...this.releaseArgs];
+  }
+
+  get deployArgs(): readonly string[] {
+    return ['deploy', '--yes', ...this.releaseArgs];
+  }
+
+  useEtcd(binary: string): void {
+    this.releaseArgs = ['--etcd', binary];
   }
 
   static async create(engine: Engine, hostCount: number): Promise<ServerSite> {

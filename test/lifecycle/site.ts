@@ -20,6 +20,8 @@ export interface Site {
   readonly removeArgs: readonly string[];
   /** The options that name the release for a host that has none. */
   readonly releaseArgs: readonly string[];
+  /** Makes these options name another etcd. */
+  useEtcd?(binary: string): void;
   /** Fields of a member in the plan. */
   memberFields(host: number): object;
   /** As `member add` takes it. */

@@ -122,6 +122,16 @@ export const writtenSequences: Readonly<Record<'included' | 'etcd' | 'servers', 
       text: 'etcd 3/5: stop-host m2; replace-by-plan m2 kill@20; replace-by-plan m1; remove-by-plan m3 kill@10',
     },
     {
+      title: 'jobs change users and a setting, and some are cancelled or retried',
+      text: `included 3: job retried user=bob,writer; job once until=bob; job retried no-user=ann;
+        job cancelled setting kill@60; job retried setting`,
+    },
+    {
+      title: 'jobs change the members and upgrade etcd, and some are cancelled or retried',
+      text: `etcd 3/5: job cancelled members=m4 kill@50; stop-host m2; job retried replaced=m2; job cancelled removed=m1;
+        job retried etcd`,
+    },
+    {
       title: 'a portal on a host, and the loss of DIR',
       text: `included 1 portal: renew-kit bob; add-member m4; add-member m3; remove-member m3; pull kill@42;
         replace-device bob; restore; upkeep; replace-ca; rotate new-keys kill@8`,

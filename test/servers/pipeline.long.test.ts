@@ -2,21 +2,18 @@
 
 import { writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
-import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import { temporaryFolder } from '../support/folders.ts';
-import '../support/restore-environment.ts';
-import { createAgeKey, createRepository, planJob, revokeAndCommit, serveEtcd } from './pipeline.ts';
+import { createAgeKey, createRepository, planJob, revokeAndCommit } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { clientOf, stateOf } from './site.ts';
 
-const { serial: test } = withVersions(['3.5', '3.6'], onServersWith('git', 'etcdctl', 'python3'));
+const { serial: test } = onServersWith('git', 'etcdctl');
 
 test('two administrators and a job take turns, and no change is undone', async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootServers(t, 1));
   const { servers } = network;
-  const [h1, h2, h3] = servers;
-  const [older = '', newer = ''] = await serveEtcd(t, network, [binaryOf('3.5'), binaryOf('3.6')]);
+  const [h1] = servers;
   const repository = await createRepository(t, network);
   const [kim, lee, jobKey] = [
     await repository.clone('kim'),
@@ -28,8 +25,6 @@ test('two administrators and a job take turns, and no change is undone', async (
     `version: 1
 cluster:
   name: demo
-  engine: etcd
-  etcdVersion: ${older}
   run: systemd
   ssh: { config: ssh.conf }
 members:
@@ -60,15 +55,14 @@ access:
     t.false(job.output.includes(job.scratch), job.output);
     return job;
   };
-  const root = await clientOf(t, network, kim, 'root');
   const expectNothingToDo = async (): Promise<void> => {
     const before = await readHosts();
     await runJob(planJob);
     t.deepEqual(await readHosts(), before);
   };
   /** Sends the administrator's edit through a merge request, and both jobs. */
-  const merge = async (admin: Clone, listed: RegExp, commit = 'git commit -am Edit') => {
-    await admin.shell(`${commit}; git push --force origin HEAD:request`);
+  const merge = async (admin: Clone, listed: RegExp) => {
+    await admin.shell('git commit -am Edit; git push --force origin HEAD:request');
     const review = await repository.review('request');
     t.is(review.code, 0, review.output);
     t.regex(review.output, listed);
@@ -136,35 +130,13 @@ access:
   await kim.shell('git pull; git revert --no-edit HEAD; git push --force origin HEAD:request; git reset --hard HEAD~');
   t.like(await repository.review('request'), { code: 1 });
 
-  const added = [h2, h3].map(({ address }, at) => `  - { name: m${at + 2}, host: ${address} }\n`);
-  await kim.edit(/^admins:/m, `${added.join('')}$&`);
-  await merge(kim, /member m2.*member m3/s);
-  const expectMembers = async (version: string): Promise<void> => {
-    t.is((await root('member', 'list')).match(/, started, m\d, .*, false$/gm)?.length, 3);
-    const status = await root('endpoint', 'status', '--cluster');
-    t.is(status.split('\n').filter((line) => line.includes(`, ${version},`)).length, 3, status);
-    for (const host of [h2, h3]) t.regex(await host.run('cat /etc/quorate/member.env'), /CLUSTER_STATE="?existing/);
-    t.is(await app('get', '/app/a'), '/app/a\nkept');
-  };
   await expectNothingToDo();
-  await expectMembers(older);
 
   // An administrator whose DIR predates the job's change has to pull first.
   t.regex((await lee.quorate('user', 'remove', 'bob', '--yes')).stderr, /outdated copy.*quorate pull/s);
   await update(lee);
   await lee.runOk('user', 'remove', 'bob', '--yes');
   await lee.shell('git commit -am "Remove bob"; git push');
-
-  await kim.shell('git pull');
-  await kim.edit(older, newer);
-  const upgrade = await merge(kim, /etcdVersion|etcd/);
-  await expectMembers(newer);
-  const [, snapshot] = /saved a snapshot to (\S+) on the hosts of m1, m2, m3/.exec(upgrade.output) ?? [];
-  t.regex(await h3.run(`stat -c '%a %s' ${snapshot}`), /^600 \d{5,}/);
-  await lee.shell('git pull');
-  await merge(lee, /etcdVersion|etcd/, 'git revert --no-edit HEAD');
-  await expectNothingToDo();
-  await expectMembers(older);
 
   t.deepEqual(await writers(), ['OK', 'refused', 'refused']);
   t.regex(await putLarge(), /request is too large/);

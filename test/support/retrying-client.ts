@@ -67,7 +67,7 @@ export interface LoadResult {
 }
 
 /** Puts and reads back, four at a time, until `over`. */
-export async function load(client: RetryingClient, over: AbortSignal): Promise<LoadResult> {
+export async function load(client: RetryingClient, over: AbortSignal, pauseMs = 0): Promise<LoadResult> {
   const failures: string[] = [];
   let requests = 0;
   const worker = async (name: string): Promise<void> => {
@@ -80,6 +80,7 @@ export async function load(client: RetryingClient, over: AbortSignal): Promise<L
       } catch (error) {
         failures.push(String(error));
       }
+      if (pauseMs > 0) await delay(pauseMs);
     }
   };
   await Promise.all(['a', 'b', 'c', 'd'].map(worker));

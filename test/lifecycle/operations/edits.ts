@@ -7,7 +7,7 @@ import { expectUnchanged } from '../footprint.ts';
 import { hintOf } from '../instructions.ts';
 import { hasCommands } from '../model.ts';
 import type { EditablePlan } from '../operator.ts';
-import { concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.ts';
+import { choicesOfEdit, concludeEdits, modelAfterEdits, possibleEdits, writeEdits } from '../plan-edits.ts';
 import { deployEditsArgs } from '../site.ts';
 import { Violation } from '../violation.ts';
 import type { World } from '../world.ts';
@@ -140,7 +140,26 @@ const refusedEdits: Readonly<Record<string, RefusedEdit>> = {
   },
 };
 
+/** Only `apply` lets members leave, so these edits are not combined with others. */
+const departure = (edit: 'removed' | 'replaced', sideEffects: number): Operation => ({
+  weight: 1,
+  duringOutage: 'may-wait',
+  sideEffects,
+  scope: ['membership', 'settings'],
+  choices: (model) => choicesOfEdit(edit, model),
+  next: (model, [name]) => modelAfterEdits(model, [`${edit}=${name}`]),
+  async run(world, [name]) {
+    await writeEdits(world, [`${edit}=${name}`]);
+    await world.operator.complete(applyLive(world));
+    await concludeEdits(world, [`${edit}=${name}`]);
+  },
+});
+
 export const editOperations = {
+  'remove-by-plan': departure('removed', 30),
+  // Local members differ only in their ports.
+  'replace-by-plan': { ...departure('replaced', 60), site: 'servers' },
+
   edit: {
     weight: 8,
     duringOutage: 'may-wait',

@@ -1,6 +1,7 @@
 // DIR is lost or outdated, and the administrator follows docs/how-to/administrators.md. Members on this machine would
 // lose their data with it.
 
+import { existsSync } from 'node:fs';
 import { copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
@@ -16,11 +17,12 @@ const withNewCa = (model: Model): Model => ({
   copy: 'old',
 });
 
-const keyFile = ({ folder }: World, admin: string): string => join(folder, `${admin}-key.txt`);
+export const keyFile = ({ folder }: World, admin: string): string => join(folder, `${admin}-key.txt`);
 
 /** Makes the plan name two administrators, whose key files also get the cluster's fingerprint. */
-async function shareDir(world: World): Promise<void> {
+export async function shareDir(world: World): Promise<void> {
   const { operator, site } = world;
+  if ((await operator.readPlan()).admins !== undefined && existsSync(keyFile(world, 'ops'))) return;
   const admins = await Promise.all(
     ['ops', 'colleague'].map(async (name) => {
       const identity = await generateX25519Identity();
@@ -125,6 +127,8 @@ export const lostDirOperations = {
       const planFile = join(operator.dir, 'quorate.yaml');
       const plan = await readFile(planFile);
       await rm(operator.dir, { recursive: true });
+      // The key files have the old fingerprint.
+      await rm(keyFile(world, 'ops'), { force: true });
       await mkdir(operator.dir);
       await writeFile(planFile, plan);
       world.forgottenHosts = new Set(hostsWithoutMember(target));
