@@ -29,6 +29,7 @@ cluster:
   ssh: { config: ${network.sshConfig} }
 members:
 ${members.join('')}admins: [${kim.key.entry}, ${jobKey.entry}]
+upkeep: { onHosts: true }
 access:
   roles:
     - { name: writer, permissions: [{ access: readwrite, prefix: /app/ }] }

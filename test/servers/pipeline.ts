@@ -125,7 +125,7 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
 /** Serves these binaries of etcd like its download server, and returns their versions. */
 export async function serveEtcd(
   t: ExecutionContext,
-  network: Servers<3>,
+  network: Pick<Servers<0>, 'admin'>,
   binaries: readonly string[],
 ): Promise<string[]> {
   const mirror = temporaryFolder(t);

@@ -1,6 +1,6 @@
 // Edits of a plan's value, typed as PATH=VALUE. The caller validates the result.
 
-import type { PlanFinding, PlanPath } from '../util/errors/finding.ts';
+import { formatPlanPath, type PlanFinding, type PlanPath } from '../util/errors/finding.ts';
 import { usageError } from '../util/errors/usage.ts';
 import { quoteValue } from '../util/format.ts';
 import { asRecord, valueAt } from '../util/input.ts';
@@ -131,8 +131,14 @@ const isBelow = (path: PlanPath, above: PlanPath): boolean =>
   above.every((step, at) => typeof step === 'number' || step === path[at]);
 
 /** Returns the warning that the edited field has no effect in the parsed plan, if there is one. */
-export const findUnusedField = ({ warnings }: ParsedPlan, { path }: FieldEdit): PlanFinding | undefined =>
+const findUnusedField = ({ warnings }: ParsedPlan, { path }: FieldEdit): PlanFinding | undefined =>
   warnings.find((warning) => warning.hasNoEffect && isBelow(path, warning.path));
+
+/** @throws {@link WizardError} `usage` if an edited field has no effect in the parsed plan. */
+export function refuseUnusedEdits(parsed: ParsedPlan, edits: readonly FieldEdit[]): void {
+  const [unused] = edits.flatMap((edit) => findUnusedField(parsed, edit) ?? []);
+  if (unused !== undefined) throw usageError(`${formatPlanPath(unused.path)} ${unused.what}`, 'omit what sets it');
+}
 
 /** Returns the values that the edited fields have in the parsed plan. Fields that have no effect there are left out. */
 export const resultingEdits = (parsed: ParsedPlan, edits: readonly FieldEdit[]): readonly FieldEdit[] =>

@@ -561,7 +561,7 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       { cluster: { ssh: { key: resolve('my key') }, systemd: { Service: { Environment: `"A=it's b"` } } } },
     ),
     rejects(`${filesOnly} --set cluster.pod.labels.a=b`, /cluster.pod has no effect/),
-    writes(`${filesOnly} --set max-wals=3`, [], [/^(?!.*Changed)/s, /max-wals: has no effect/]),
+    rejects(`${filesOnly} --set max-wals=3`, /max-wals has no effect/),
     writes(
       `${filesOnly} --set cluster.settings.log-level=debug cluster.settings.log-level=warn`,
       [],

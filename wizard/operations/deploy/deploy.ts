@@ -195,6 +195,8 @@ export async function fetchInstallerReleases(
   const chosen = release?.architecture ?? wanted;
   const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
   requireArchitecture(toolsRelease, chosen);
+  if (wanted !== undefined && (release ?? toolsRelease) === undefined)
+    throw usageError('--arch has no effect: the installers contain no release', 'omit it');
   return { release, toolsRelease };
 }
 
@@ -219,8 +221,6 @@ export async function writeInstallers(
   const architecture = release?.architecture ?? toolsRelease?.architecture;
   if (architecture !== undefined)
     describe(`the installers are for Linux on ${architecture}; --arch chooses another processor`);
-  else if (options.architecture !== undefined)
-    workspace.report.warn('--arch has no effect: the installers contain no release');
   for (const { what, hint } of release === undefined ? [] : workspace.engine.versionWarnings(release.version))
     workspace.report.warn(`${what}; ${hint}`);
   await keepOutOfGit(

@@ -121,7 +121,7 @@ export const mentionPendingEdits: Step = (context, next) =>
   next(context).catch(async (error: unknown) => {
     const { session } = context;
     const isUnknown = error instanceof WizardError && ['answer-refused', 'no-such-user', 'usage'].includes(error.code);
-    const fields = isUnknown ? await listWaitingEdits(session) : [];
+    const fields = (isUnknown ? await listWaitingEdits(session) : []).filter((field) => !field.startsWith('cluster.'));
     if (fields.length > 0)
       session.report.say(
         `note: this command does not see the edits that wait for ${command('apply')}: ${formatFields(fields)}`,

@@ -11,7 +11,6 @@ import { hasHostUpkeep, type Plan } from '../../plan/plan.ts';
 import { publicAddress } from '../../plan/server-addresses.ts';
 import { parseServerList } from '../../plan/server-list.ts';
 import { WizardError } from '../../util/errors/errors.ts';
-import { usageError } from '../../util/errors/usage.ts';
 import type { Context } from '../cli/command.ts';
 import { ignoreTypeAhead } from '../cli/prompts/ask.ts';
 import type { SetupChecks } from '../cli/prompts/machine-facts.ts';
@@ -61,9 +60,7 @@ export async function fetchInstallerRelease(
   const report = { ...silentReporter, progress: context.terminal.progress };
   const workspace = { ...openWorkspace(context, plan), report };
   const fetched = await fetchInstallerReleases(workspace, withoutPlannedEtcd(plan, release));
-  const architecture = (fetched.release ?? fetched.toolsRelease)?.architecture;
-  if (architecture !== undefined || release.architecture === undefined) return architecture;
-  throw usageError('--arch has no effect: the installers contain no release', 'omit it');
+  return (fetched.release ?? fetched.toolsRelease)?.architecture;
 }
 
 async function preflight(context: Context, plan: Plan, release: ReleaseOptions): Promise<undefined> {

@@ -3,7 +3,7 @@
 import { quoteShellIfNeeded } from '#templates';
 import { isVersion } from '../../members/packaging/downloads.ts';
 import { parseArchitecture } from '../../members/packaging/platform.ts';
-import { editedValue, parseAssignment, splitAssignments } from '../../plan/field-edits.ts';
+import { editedValue, parseAssignment, refuseUnusedEdits, splitAssignments } from '../../plan/field-edits.ts';
 import { type ParsedPlan, parsePlan } from '../../plan/parse.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { parseServerList } from '../../plan/server-list.ts';
@@ -16,7 +16,7 @@ import { usageError } from '../../util/errors/usage.ts';
 import type { Options } from '../cli/catalogue/options.ts';
 import { splitListenOption } from '../cli/listen-option.ts';
 import type { Answers } from '../cli/prompts/question.ts';
-import { applyAnswerEdits, refuseUnusedEdits } from './questions/answer-edits.ts';
+import { applyAnswerEdits, editsFromAnswers } from './questions/answer-edits.ts';
 import { etcdFileForPodsError } from './release-options.ts';
 
 export type InitOptions = Omit<Options<'init'>, 'etcd' | 'serviceUser'> & { readonly etcd?: string | undefined };
@@ -148,7 +148,7 @@ export function applyEditOptions(plan: Plan, given: InitOptions): ParsedPlan {
   const edited = applyAnswerEdits(plan, answers);
   try {
     const parsed = parsePlan(edited, 'the options');
-    refuseUnusedEdits(parsed, answers);
+    refuseUnusedEdits(parsed, editsFromAnswers(answers));
     return parsed;
   } catch (error) {
     if (!(error instanceof WizardError)) throw error;

@@ -101,10 +101,10 @@ test('an apply that is not confirmed names the command that confirms it, with it
   const cluster = await plannedCluster(t);
   t.like(await cluster.run(['apply', '--live', '--yes']), { code: 0 });
   cluster.writePlan((text) => `${text}portal: { host: localhost, port: 18443 }\n`);
-  const { code, stdout, stderr } = await cluster.run(['apply', '--live', '--etcd', '3.6.17']);
+  const { code, stdout, stderr } = await cluster.run(['apply', '--live', '--no-restart']);
   t.is(code, 2);
   t.regex(stdout, /\+ portal +is started at/);
-  t.regex(stderr, /--etcd, .* have no effect.*hint: quorate apply --live --yes --etcd 3\.6\.17/s);
+  t.regex(stderr, /hint: quorate apply --live --yes --no-restart/);
 });
 
 test('users and roles are listed last if they can be compared only once the members run', async (t) => {

@@ -55,7 +55,7 @@ test('user approve writes a kit without a key while the cluster is stopped, and 
   await request(folder, 'ann', '--key-type', 'ed25519');
   const { code, stdout, stderr } = await approve(cluster, folder, 'ann', 'writer');
   t.deepEqual([code, stdout], [0, `${cluster.at('users/ann')}\n`], stderr);
-  t.regex(stderr, /ann is not in the store yet: quorate up --detach --dir .* && quorate bootstrap --dir .*\n/);
+  t.regex(stderr, /ann is not in the store yet: quorate up --detach --dir \S+\n/);
   t.deepEqual(filesBelow(cluster.at('users/ann')), ['README.md', 'ann.crt', 'ann.csr', 'ann.env', 'ca.crt']);
   const { publicKey, subject } = new X509Certificate(readFileSync(cluster.at('users/ann/ann.crt')));
   t.is(subject, 'CN=ann');

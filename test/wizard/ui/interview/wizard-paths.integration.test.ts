@@ -209,12 +209,12 @@ terminal.test('in a menu of names that begin with digits, a digit is part of a n
 terminal.test("for files that are not installed yet, the menu's first entry writes the installers", async (t) => {
   const dir = join(temporaryFolder(t), 'quorate');
   const init = ['init', '127.0.0.9', '--port', '9', '--files-only', '--engine', 'etcd', '--yes', '--dir', dir];
-  t.like(await runHere([...init, '--set', 'upkeep.onHosts=false']), { code: 0 });
+  t.like(await runHere(init), { code: 0 });
   const pane = openPane(t, command(dir));
   await pane.shows(/demo is not installed yet\n.*What do you want to do[^\n]*\n❯ write the installers/s);
   pane.press('Enter');
   await choose(pane, 'Where do the servers get etcd', 'they have it');
-  await pane.shows(/quorate deploy --script \S+members --dir.*wrote the installers/s);
+  await pane.shows(/quorate deploy --script \S+members --node .*wrote the installers/s);
 });
 
 terminal.test('after a failed download, the hint names no option', async (t) => {

@@ -33,7 +33,7 @@ const localTexts = ({ members }: Plan): RuntimeTexts => ({
   restartMember: upCommandLine,
   manualRestart: ({ name }) => ({ text: `restart ${name} with the tool that started it` }),
   reloadHint: 'check their logs in DIR/run, then run the same command again',
-  addToStore: () => `${command('up --detach')} && ${command('bootstrap')}`,
+  addToStore: () => command('up --detach'),
   deliver: () => undefined,
   whenUploaded: '',
   reachability: members.some(({ host }) => !isLoopback(host))

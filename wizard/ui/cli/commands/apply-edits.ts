@@ -4,7 +4,7 @@ import { byName } from '../../../access/desired/facts.ts';
 import { requireIssuable } from '../../../certificates/plan-edits.ts';
 import { parseDirPlan } from '../../../dir/plan-store.ts';
 import type { Workspace } from '../../../members/workspace.ts';
-import { type FieldEdit, parseAssignment, splitAssignments } from '../../../plan/field-edits.ts';
+import { type FieldEdit, parseAssignment, refuseUnusedEdits, splitAssignments } from '../../../plan/field-edits.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import { revisionOf, withRevision } from '../../../plan/revision.ts';
 import {
@@ -83,7 +83,9 @@ export async function readApplyTarget(session: Context, given: Options<'apply'>)
   const changed = withValue(savedText, applyTypedEdits(readYamlValue(savedText), edits));
   if (changed === savedText) return unedited();
   const text = withRevision(changed, Math.max(revisionOf(savedText) + 1, revisionOf(changed)));
-  const { plan } = await parseDirPlan(dirState, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
+  const parsed = await parseDirPlan(dirState, text).catch((error: unknown) => Promise.reject(asUsageError(error)));
+  refuseUnusedEdits(parsed, edits);
+  const { plan } = parsed;
   refuseReplacedUsers(before, plan, edits);
   await requireIssuable(dir, before, plan, context.now());
   return {

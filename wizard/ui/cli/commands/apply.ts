@@ -34,6 +34,7 @@ import { checkKitsFolder, findCreatedFiles, handOutKits } from './apply-kits.ts'
 import { describeMatch, printChanges, printChangeWarnings } from './changes.ts';
 import { revocationPrompt } from './confirm.ts';
 import { describeLeftChanges, suggestStart } from './installation-steps.ts';
+import { refuseUnusedRelease } from './unused-release.ts';
 
 /** Whether a command starts a new or stopped cluster. At a terminal, it lists that among the changes, and asks. */
 export const startsCluster = ({ interactive }: Terminal, given: Options<'apply' | 'plan'>): boolean =>
@@ -53,6 +54,7 @@ export async function applyCommand(context: Context, given: Options<'apply'>): P
 async function applyInDir(context: Context, given: Options<'apply'>): Promise<CommandResult> {
   const { terminal } = context;
   const { workspace, savedText } = await readApplyTarget(context, given);
+  refuseUnusedRelease(workspace.plan, given);
   const release = parseReleaseOptions(given);
   const { driver } = workspace.runtime;
   // Scripts write the files of servers with --yes, so those need --live.
@@ -69,8 +71,6 @@ async function applyInDir(context: Context, given: Options<'apply'>): Promise<Co
   };
   const namesRelease = Object.values(release).some(Boolean);
   const { kind } = driver;
-  if (namesRelease && kind !== 'ssh')
-    terminal.warn('--etcd, --program and --node have no effect: they are for members that Quorate installs over SSH');
   if (options.allowsDowngrade && kind !== 'ssh' && (kind !== 'local' || workspace.plan.cluster.engine !== 'etcd'))
     terminal.warn('--allow-downgrade has no effect: Quorate does not change the version of these members');
   const kits = resolveOptionalPath(given.kits);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { verificationsJson } from '../../../access/probes/verification.ts';
+import { isAdopted } from '../../../dir/adoption.ts';
 import { runPhases } from '../../../operations/apply/apply.ts';
 import type { AuthOptions } from '../../../operations/apply/auth-review.ts';
 import { startAuthReview } from '../../../operations/apply/auth-review.ts';
 import type { Plan } from '../../../plan/plan.ts';
+import { usageError } from '../../../util/errors/usage.ts';
 import type { Options } from '../catalogue/options.ts';
 import type { Context } from '../command.ts';
 import type { CommandResult } from '../result.ts';
@@ -23,6 +25,8 @@ export const authOptions = (context: Context, plan: Plan, given: Options<'bootst
 });
 
 export async function bootstrapCommand(context: Context, given: Options<'bootstrap'>): Promise<CommandResult> {
+  if ((given.clients ?? given.lockOut) !== undefined && !(await isAdopted(context.dirState)))
+    throw usageError('--clients and --lock-out have no effect: they are for an adopted cluster', 'omit them');
   const { workspace, revoke } = await prepareAccessPart(context, given);
   context.terminal.holdMessages();
   const review = startAuthReview(

@@ -134,7 +134,7 @@ async function deploy(session: Context, given: Options<'deploy'>, setJson: SetJs
 async function checkInstallerRelease(workspace: Workspace, given: Options<'deploy'>): Promise<InstallerRelease> {
   const release = parseInstallerOptions(given);
   const report = { ...silentReporter, progress: workspace.report.progress };
-  if (given.dryRun !== true && release.etcd !== undefined)
+  if (given.dryRun !== true && (release.etcd ?? release.architecture) !== undefined)
     await fetchInstallerReleases({ ...workspace, report }, release);
   return release;
 }

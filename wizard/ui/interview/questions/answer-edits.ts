@@ -2,10 +2,8 @@
 
 import { homedir } from 'node:os';
 import { resolve } from 'node:path';
-import { type FieldEdit, findUnusedField, parseAssignment } from '../../../plan/field-edits.ts';
-import type { ParsedPlan } from '../../../plan/parse.ts';
+import { type FieldEdit, parseAssignment } from '../../../plan/field-edits.ts';
 import { applyTypedEdits, resolveSshFile, sanEdit } from '../../../plan/typed-edits.ts';
-import { formatPlanPath } from '../../../util/errors/finding.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { quoteValue } from '../../../util/format.ts';
 import { type Answers, textAnswer } from '../../cli/prompts/question.ts';
@@ -76,15 +74,3 @@ export const editsFromAnswers = (answers: Answers): readonly FieldEdit[] =>
  */
 export const applyAnswerEdits = (plan: object, answers: Answers): unknown =>
   applyTypedEdits(plan, editsFromAnswers(answers));
-
-/**
- * Rejects an edit of a field that has no effect in the resulting plan. etcd's flags are accepted for either engine, so
- * they only get the plan's warning.
- * @throws {@link WizardError} `usage`
- */
-export function refuseUnusedEdits(parsed: ParsedPlan, answers: Answers): void {
-  for (const edit of editsFromAnswers(answers)) {
-    const unused = edit.path.includes('settings') ? undefined : findUnusedField(parsed, edit);
-    if (unused !== undefined) throw usageError(`${formatPlanPath(unused.path)} ${unused.what}`, 'omit what sets it');
-  }
-}

@@ -2,7 +2,7 @@ import { localEtcdPathFor } from '../../../members/engine/etcd-tools.ts';
 import { newEtcdImage } from '../../../members/engine/etcd-versions.ts';
 import type { ReleaseOptions } from '../../../members/packaging/release.ts';
 import type { ServerFacts } from '../../../members/runtime/ssh/survey.ts';
-import { editedValue } from '../../../plan/field-edits.ts';
+import { editedValue, refuseUnusedEdits } from '../../../plan/field-edits.ts';
 import { defaultKubernetes, podMember } from '../../../plan/kubernetes-schema.ts';
 import { type ParsedPlan, parsePlan } from '../../../plan/parse.ts';
 import { defaultPlan, type NewMember, type Plan } from '../../../plan/plan.ts';
@@ -15,7 +15,7 @@ import { usageError } from '../../../util/errors/usage.ts';
 import { parseMemberLine } from '../../cli/prompts/member-line.ts';
 import { type Answers, type TextQuestion, textAnswer } from '../../cli/prompts/question.ts';
 import { chosenPorts, localAddress, localPeerFields, portalFields } from './addresses.ts';
-import { applyAnswerEdits, editsFromAnswers, expandHome, refuseUnusedEdits } from './answer-edits.ts';
+import { applyAnswerEdits, editsFromAnswers, expandHome } from './answer-edits.ts';
 import { accessOf } from './user-groups.ts';
 
 // Converts answers to a plan, using the plan's own parser.
@@ -148,7 +148,7 @@ export function planFromAnswers(answers: Answers, facts: readonly ServerFacts[] 
   };
   const parsed = parsePlan(applyAnswerEdits(plan, answers), 'the answers');
   refuseContradictions(parsed.plan, answers);
-  refuseUnusedEdits(parsed, answers);
+  refuseUnusedEdits(parsed, editsFromAnswers(answers));
   return parsed;
 }
 

@@ -18,8 +18,6 @@ import {
   etcdInstalledChoice,
   etcdSourceQuestion,
   nodeChoices,
-  nodeFileQuestions,
-  nodeSourceQuestion,
   processorQuestion,
 } from './engine-source.ts';
 import { installsQuorate } from './installer-questions.ts';
@@ -41,10 +39,10 @@ function etcdQuestions(plan: Plan, { etcdSource }: Answers): readonly Question[]
   return [etcdSourceQuestion(choices), ...(etcdSource === 'file' ? [etcdFileQuestion] : [])];
 }
 
-function nodeQuestions(plan: Plan, answers: Answers): readonly Question[] {
-  if (!installsQuorate(plan)) return [];
-  const obstacle = checkOwnNode(chosenProcessor(answers) ?? ownArchitecture());
-  return [nodeSourceQuestion(nodeChoices(obstacle)), ...nodeFileQuestions(answers)];
+/** The source that the wizard would propose. The printed command shows how to name another. */
+function defaultNodeSource(answers: Answers): string {
+  const [first] = nodeChoices(checkOwnNode(chosenProcessor(answers) ?? ownArchitecture()));
+  return first?.[0] ?? 'download';
 }
 
 export function installersTask(plan: Plan, dir: string): MenuTask {
@@ -53,12 +51,12 @@ export function installersTask(plan: Plan, dir: string): MenuTask {
     label: 'write the installers',
     description: 'one script for each host, to run there as root',
     questions: [processorQuestion()],
-    followUps: (answers) => [...etcdQuestions(plan, answers), ...nodeQuestions(plan, answers)],
+    followUps: (answers) => etcdQuestions(plan, answers),
     confirmation: 'not needed',
     command(answers) {
       const versions = {
         ...(answers.etcdSource !== undefined && plannedEtcdVersion(plan) === undefined && { etcd: defaultEtcdVersion }),
-        ...(answers.nodeSource !== undefined && { node: defaultNodeVersion }),
+        ...(installsQuorate(plan) && { node: defaultNodeVersion, nodeSource: defaultNodeSource(answers) }),
       };
       const release = releaseFromAnswers({ ...versions, ...answers });
       return writeInstallersWords(join(dir, membersFolder), { ...release, architecture: chosenProcessor(answers) });

@@ -184,6 +184,11 @@ const unusedOptions = {
   'snapshot restore a.db --name m1': '--name has no effect without --data-dir',
   'recover --node 26.0.0': '--node has no effect: it is for members that Quorate installs over SSH',
   'member add m2 --etcd 3.6.18': '--etcd has no effect: it is for members that Quorate installs over SSH',
+  'apply --etcd 3.6.18': '--etcd has no effect: it is for members that Quorate installs over SSH',
+  'apply --set max-wals=3':
+    'cluster.settings.max-wals has no effect with engine: included: the log is kept as long as members need it',
+  'bootstrap --clients a.crt': '--clients and --lock-out have no effect: they are for an adopted cluster',
+  'user kit test --passphrase-env SECRET': 'a passphrase has no effect, because test is unpacked already',
   'adopt --name other': '--name has no effect: DIR already has the plan of demo',
   'adopt --external': '--external has no effect: DIR already has a plan, with run: local',
 };

@@ -153,6 +153,20 @@ const rows: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     t.notRegex(await etcdctl('role', 'get', 'shop'), /market/);
     writeFileSync(cluster.at('quorate.yaml'), plan);
   },
+  async 'apply --max-request-bytes=2000'({ t, follow, etcdctl }) {
+    await follow();
+    await t.throwsAsync(etcdctl('put', '/app/large', 'x'.repeat(5000)), { message: /too large/ });
+  },
+  async 'rotate ca'(scene) {
+    await scene.follow();
+    scene.t.is(readFileSync(scene.cluster.at('users/app/ca.crt'), 'utf8').match(/BEGIN CERT/g)?.length, 2);
+    await scene.run('cert rotate-ca --cancel');
+  },
+  async 'member stop m1'({ t, cluster, follow, run }) {
+    await follow();
+    t.is(cluster.pid('m1'), undefined);
+    await run('up --detach');
+  },
   async 'reboot m1'({ t, cluster, follow }) {
     const before = cluster.pid('m1');
     await follow();

@@ -38,8 +38,10 @@ export async function userKitCommand(context: Context, given: Options<'user kit'
     throw usageError(`--out has no effect, because ${terminal.path(givenPath)} is unpacked already`, [
       { text: 'to write a kit into one file', command: ['user', 'export', basename(givenPath), '--out', given.out] },
     ]);
-  if (isUnpacked && given.identity !== undefined)
-    throw usageError(`--identity has no effect, because ${terminal.path(givenPath)} is unpacked already`, 'omit it');
+  if (isUnpacked && (given.identity ?? given.passphraseFd ?? given.passphraseEnv) !== undefined) {
+    const secret = given.identity === undefined ? 'a passphrase' : '--identity';
+    throw usageError(`${secret} has no effect, because ${terminal.path(givenPath)} is unpacked already`, 'omit it');
+  }
   const found = await findKit(isUnpacked ? givenPath : await unpacked(context, givenPath, given));
   await installKitKey(found, resolveOptionalPath(given.key));
   const { name, folder } = found;
