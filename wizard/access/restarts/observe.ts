@@ -5,6 +5,7 @@ import type { OwedRestart } from '../../dir/owed-restarts.ts';
 import { readUnconfirmedRevocations, type UnconfirmedRevocation } from '../../dir/unconfirmed-revocations.ts';
 import { withRootClient } from '../../members/client/client.ts';
 import { acceptsConnections } from '../../members/client/health.ts';
+import { observeLearners } from '../../members/client/learners.ts';
 import { locateUnplannedMembers } from '../../members/client/unplanned-members.ts';
 import { rootTls } from '../../members/client/versions.ts';
 import { pendingUploads, stoppedMembers } from '../../members/runtime/runtime.ts';
@@ -49,13 +50,19 @@ export async function observeMembers(site: ObserverSite, reachable: readonly Mem
     const observed = reachable.some((each) => each.name === name) ? await ask(member) : { member: name };
     return { ...observed, isStopped: observed.process === undefined && stopped.includes(name) };
   });
+  const isUnknown =
+    reachable.length > 0 && ofPlan.some(({ hasWatches, isStopped }) => !isStopped && hasWatches === undefined);
+  const learners = isUnknown ? (await observeLearners(site, reachable)).map(({ name }) => name) : [];
   // A member that has never started is listed by its peer URL.
   const started = unplanned?.filter(({ name }) => !name.includes('://')) ?? [];
   const others = await mapConcurrent(started, async (each) =>
     'member' in each ? ask(each.member) : { member: each.name },
   );
   return {
-    members: [...ofPlan, ...others],
+    members: [
+      ...ofPlan.map((each) => (learners.includes(each.member) ? { ...each, hasWatches: false } : each)),
+      ...others,
+    ],
     isComplete: unplanned !== undefined || ofPlan.every(({ isStopped }) => isStopped),
   };
 }
