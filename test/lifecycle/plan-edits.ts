@@ -176,7 +176,7 @@ const planEdits = {
       const end = Date.parse(access.users.find((each) => each.name === name)?.until?.root ?? '');
       const held = await world.askAsRoot('convergence', ['user', 'get', name]);
       if (!/\broot\b/.test(held.join()) && Date.now() < end) throw new Violation('convergence', `${name} is not root`);
-      await delay(end - Date.now());
+      await delay(Math.max(0, end - Date.now()));
       await world.operator.run(['upkeep']);
     },
   },

@@ -135,6 +135,8 @@ export const hostRule: ValidationRule<string> = (value) => {
     };
   if (isUnusableAddress(value)) return { what: `${value} is a multicast or broadcast address` };
   if (isIP(value) !== 0) return undefined;
+  if (/^\d+(\.\d+){3}-[\d.]+$/.test(value))
+    return { what: `${quoteValue(value)} is a range of addresses`, hint: 'write each address' };
   // URL parsers read a name whose last label is a number as an IPv4 address (WHATWG URL, "ends in a number").
   if (/(^|\.)\d+$/.test(value))
     return { what: `${quoteValue(value)} is not a valid IPv4 address`, hint: 'use four numbers from 0 to 255' };

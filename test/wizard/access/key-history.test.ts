@@ -1,6 +1,7 @@
 import test from 'ava';
 import type { AccessEvent } from '../../../wizard/access/history/events.ts';
 import { findKeyAccess } from '../../../wizard/access/history/permissions.ts';
+import { withUnrecordedChanges } from '../../../wizard/access/history/unrecorded.ts';
 
 const day = (number: number): string => `2026-01-0${number}T00:00:00.000Z`;
 
@@ -37,4 +38,12 @@ test('a change of the role divides a grant', (t) => {
     ['read', day(2), day(3)],
     ['readwrite', day(3), day(4)],
   ]);
+});
+
+test('a role that has left the store is an unrecorded change, unless its end date has passed', (t) => {
+  const history = [{ ...ann(1, 'granted'), until: day(3) }];
+  const store = { roles: new Map(), users: new Map([['ann', []]]) };
+  const warningOn = (number: number) => withUnrecordedChanges(history, store, new Date(day(number))).warning;
+  t.regex(warningOn(2) ?? '', /lacks changes in the store to ann/);
+  t.is(warningOn(4), undefined);
 });

@@ -38,3 +38,5 @@ const descriptions: Readonly<Record<EventKind, (event: AccessEvent) => string>> 
 /** Describes an event for users, for example `granted role app-writer until 2026-03-02 09:14`. */
 export const describeEvent = (event: AccessEvent): string =>
   Object.hasOwn(descriptions, event.kind) ? descriptions[event.kind as EventKind](event) : event.kind;
+
+export const noCredentialText = 'no valid credential';

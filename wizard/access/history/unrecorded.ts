@@ -18,7 +18,7 @@ interface StoredAccess {
 export interface ObservedHistory {
   /** The recorded events, and one by `unknownAuthor` for each difference from the store. */
   readonly history: AccessHistory;
-  /** Names the users and roles that differ. Undefined if none does. */
+  /** Names the users and roles that differ. Undefined if none does, other than by an expiry. */
   readonly warning: string | undefined;
 }
 
@@ -55,9 +55,11 @@ export function withUnrecordedChanges(
     ),
   ];
   if (events.length === 0) return { history, warning: undefined };
-  const names = [...new Set(events.map(({ user, role = '' }) => user || role))];
+  // The history has announced an expiry, with the grant's end date.
+  const names = [...new Set(events.flatMap(({ kind, user, role = '' }) => (kind === 'expired' ? [] : user || role)))];
+  const warning = `the history lacks changes in the store to ${formatNames(names)}; ${command('upkeep')} records them`;
   return {
     history: mergeHistories(history, stampEvents(history, events, now)),
-    warning: `the history lacks changes in the store to ${formatNames(names)}; ${command('upkeep')} records them`,
+    warning: names.length === 0 ? undefined : warning,
   };
 }

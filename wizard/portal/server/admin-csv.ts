@@ -1,11 +1,12 @@
-// The CSV files of the administration pages. They have the columns of `quorate access history --csv`, and two more.
+// The CSV files of the administration pages. They have the columns of `quorate access history --csv`, with the permissions.
 
-import { grantColumns, keyAccessColumns, toCsv } from '../../access/history/csv.ts';
-import { type AccessHistory, unknownAuthor } from '../../access/history/events.ts';
+import { grantColumns, keyAccessColumns, noteOn, toCsv } from '../../access/history/csv.ts';
+import type { AccessHistory } from '../../access/history/events.ts';
 import { describeRanges } from '../../access/history/format.ts';
 import { grantsFromHistory, type RoleGrant } from '../../access/history/grants.ts';
 import { findKeyAccess } from '../../access/history/permissions.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
+import type { Person } from './people.ts';
 
 /** Describes what the role allowed at the start of a period, and each change during it. */
 function describePermissionsDuring({ role, from, to }: RoleGrant, changes: AccessHistory): string {
@@ -16,17 +17,9 @@ function describePermissionsDuring({ role, from, to }: RoleGrant, changes: Acces
   return [...(first === undefined ? [] : [describeRanges(first)]), ...texts].join('; ') || 'unknown';
 }
 
-function describeUnknownTimes({
-  grantedBy,
-  startedBy = grantedBy,
-  endedBy,
-}: RoleGrant & { startedBy?: string }): string {
-  const unknown = Object.entries({ from: startedBy, to: endedBy }).filter(([, by]) => by === unknownAuthor);
-  return unknown.map(([column]) => `"${column}" is when a change in the store was noticed`).join('; ');
-}
-
 /** @param key - Selects the access to this key. If it is empty, all grants are listed. */
-export function grantsCsv(history: AccessHistory, key: string): string {
+export function grantsCsv(history: AccessHistory, key: string, people: readonly Person[]): string {
+  const lacking = new Set(people.flatMap(({ name, lacksCredential }) => (lacksCredential ? name : [])));
   const changes = Map.groupBy(
     history.filter(({ kind }) => kind === 'role-changed'),
     ({ role }) => role,
@@ -34,7 +27,7 @@ export function grantsCsv(history: AccessHistory, key: string): string {
   const complete = <Grant extends RoleGrant>(grant: Grant) => ({
     ...grant,
     permissions: describePermissionsDuring(grant, changes.get(grant.role) ?? []),
-    note: describeUnknownTimes(grant),
+    note: noteOn(grant, lacking),
   });
   return key === ''
     ? toCsv(grantsFromHistory(history).map(complete), [...grantColumns, 'permissions', 'note'])

@@ -112,6 +112,12 @@ const keyLink = (view: AdminView): Markup | '' =>
     ? ''
     : html`<p><a href="${pathOf(view, '/keys')}${queryOf({ key: view.filter.q })}">Who can access the key “${view.filter.q}”?</a></p>`;
 
+/** A user who was removed is only in the history. */
+const userLink = (view: AdminView): Markup | '' =>
+  view.filter.q !== '' && view.history.some(({ user }) => user === view.filter.q)
+    ? html`<p>The history has events of ${historyLink(view, view.filter.q)}.</p>`
+    : '';
+
 export function layout(view: AdminView, path: string, content: Markup): string {
   const { files, administrator, hasSession, pending } = view;
   const { length: waiting } = pending.filter(({ state }) => state === 'waiting');
@@ -133,7 +139,7 @@ export function layout(view: AdminView, path: string, content: Markup): string {
 ${searchForm(view, path)}
 </div>
 ${remainingAccessAlerts(view)}${content}
-${keyLink(view)}
+${userLink(view)}${keyLink(view)}
 <p class="quiet">Times are UTC.</p>
 </main>`,
     'admin',

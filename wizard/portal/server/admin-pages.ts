@@ -1,6 +1,6 @@
 // The administrators' pages for roles and the history, and the page that a link opens.
 
-import { describeEvent } from '../../access/history/format.ts';
+import { describeEvent, noCredentialText } from '../../access/history/format.ts';
 import { effectiveRolePermissions, holdersByRole, type UsersAndRoles } from '../../access/users-and-roles.ts';
 import { rootUserAndRole } from '../../plan/plan.ts';
 import { pluralize } from '../../util/format.ts';
@@ -21,7 +21,7 @@ import {
   withDates,
 } from './admin-layout.ts';
 import { portalPage } from './pages.ts';
-import { noCredentialText, type Person } from './people.ts';
+import type { Person } from './people.ts';
 
 export function rolesPage(view: AdminView, access: UsersAndRoles, people: readonly Person[]): string {
   const { requests, signIn } = view.files.settings;

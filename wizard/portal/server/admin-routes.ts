@@ -138,9 +138,10 @@ const history: Page = async (request, view) =>
   htmlResponse(historyPage(view, (await observeHistory(request, view.history)).warning));
 
 async function historyCsv(request: PortalRequest): Promise<PortalResponse> {
-  await administratorOf(request);
-  const observed = await observeHistory(request, await request.portal.history.synchronize());
-  return { type: 'text/csv; charset=utf-8', body: grantsCsv(observed.history, filterOf(request.query).key) };
+  const view = { ...(await viewOf(request)), history: await request.portal.history.synchronize() };
+  const { facts, people } = await readPeople(request, view);
+  const observed = withUnrecordedChanges(view.history, facts.store, view.now);
+  return { type: 'text/csv; charset=utf-8', body: grantsCsv(observed.history, view.filter.key, people) };
 }
 
 async function submitDecision(request: PortalRequest): Promise<PortalResponse> {

@@ -3,6 +3,7 @@
 import { keyToLatin1 } from '#cluster';
 import { byName } from '../../access/desired/facts.ts';
 import { formatKey } from '../../access/format-keys.ts';
+import { noCredentialText } from '../../access/history/format.ts';
 import { explainUnknowns, findKeyAccess, type KeyAccess } from '../../access/history/permissions.ts';
 import type { ObservedHistory } from '../../access/history/unrecorded.ts';
 import { effectiveRolePermissions, type UsersAndRoles } from '../../access/users-and-roles.ts';
@@ -27,7 +28,7 @@ import {
   table,
   withDates,
 } from './admin-layout.ts';
-import { noCredentialText, type Person } from './people.ts';
+import type { Person } from './people.ts';
 
 export interface KeyFacts extends ObservedHistory {
   readonly store: UsersAndRoles;

@@ -5,7 +5,7 @@ import { shortFingerprint } from '#pki';
 import type { AccessFacts } from '../../access/desired/facts.ts';
 import { type RoleReport, roleRemarks, type UserReport } from '../../access/desired/report.ts';
 import type { AccessEvent } from '../../access/history/events.ts';
-import { describeEvent } from '../../access/history/format.ts';
+import { describeEvent, noCredentialText } from '../../access/history/format.ts';
 import { isPending } from '../../access/records/decisions.ts';
 import {
   type AccessRequestTerms,
@@ -38,7 +38,7 @@ import {
   time,
   withDates,
 } from './admin-layout.ts';
-import { noAccessText, noCredentialText, type Person, type Status } from './people.ts';
+import { noAccessText, type Person, type Status } from './people.ts';
 
 /** Where a form is sent. The page that follows shows the same rows. */
 const actionOf = (view: AdminView): string =>

@@ -43,7 +43,6 @@ export interface PeopleRecords {
   readonly kits: ReadonlyMap<string, KitRecord>;
 }
 
-export const noCredentialText = 'no valid credential';
 export const noAccessText = 'no access';
 const expiredShownDays = 30;
 

@@ -94,8 +94,10 @@ requires('etcd', 'etcdctl').test('the history tells who could access a key when,
   };
   const grantDirectly = async () => {
     await etcdctlAs(cluster, 'root')('role', 'grant-permission', 'writer', 'write', '/päy/a');
+    const unnoticed = new Date().toISOString();
     t.regex(await run('access history --at today'), /the history lacks changes in the store to writer; quorate upkeep/);
     await run('upkeep');
+    t.regex(await run(`access history --key /päy/a --at ${unnoticed}`), /app may have had more access then/);
     t.regex(await run('access history --key /päy/a'), /^a change by "unknown" has the time at which it was detected/);
   };
   const steps: readonly (readonly [() => Promise<unknown>, ...expected: string[]])[] = [

@@ -55,6 +55,8 @@ inBrowser('a search for a key lists who can access it, and who could, as the com
   await run('user add clerk --write /billing/invoices/');
   await run('user add former --write /billing/');
   await run('user remove former --yes');
+  await open('?q=former');
+  await page.getByText('The history has events of former.').waitFor();
   await open('/roles');
   await page.getByRole('searchbox').fill('/billing/');
   await press(page, 'Search');
@@ -73,7 +75,7 @@ inBrowser('a search for a key lists who can access it, and who could, as the com
   const rows = await csv(`?key=${key}`);
   const printed = (await cluster.run(['access', 'history', '--key', key, '--csv'])).stdout;
   t.deepEqual(
-    rows.map(({ permissions: _, note: _note, ...row }) => row),
+    rows.map(({ permissions: _, ...row }) => row),
     parse(printed, { columns: true }),
   );
   t.is((await csv()).find(({ user }) => user === 'clerk')?.permissions, 'write prefix /billing/invoices/');
@@ -102,13 +104,20 @@ inBrowser('a role that was granted with etcdctl is listed at once, with the time
 });
 
 inBrowser("a user's row has the state of their kit, and a role counts who can't sign in", async (t) => {
-  const { page, run, open, textOf } = await openSite(t);
+  const { page, cluster, run, open, textOf, csv } = await openSite(t);
   await run('role add jobs --read /jobs/');
   await run('user add svc-1 --role jobs');
   await run('invite absent --role jobs');
   t.regex(await textOf('svc-1'), /certificate: \d+ days left/);
   await run('cert revoke svc-1 --yes');
   t.regex(await textOf('svc-1'), /certificate: revoked\s+no valid credential/);
+  const printed = (await cluster.run(['access', 'history', '--key', '/jobs/a', '--csv'])).stdout;
+  for (const rows of [await csv('?key=/jobs/a'), parse<Record<string, string>>(printed, { columns: true })])
+    t.deepEqual(rows.flatMap(({ user, note }) => (note === 'no valid credential' ? user : [])).sort(), [
+      'absent',
+      'svc-1',
+    ]);
+  t.like(await jsonOf(t, cluster, 'access', 'explain', 'svc-1', '/jobs/a'), { lacksCredential: true });
   await open('/roles');
   t.regex(await page.getByRole('row', { name: /^root / }).innerText(), /every key\s+manage users, roles and members/);
   await page

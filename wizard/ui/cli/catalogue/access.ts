@@ -66,7 +66,7 @@ export const accessCommands = {
     summary: 'show who had which role when, and who granted it',
     options: {
       '--user <name>': 'only this user, also a removed one',
-      '--at <date>': 'only this day in UTC (2030-01-31), or this time with its zone',
+      '--at <date>': 'only this day in UTC (2030-01-31), this time with its zone, or now',
       '--key <key>': 'who could read or write this key',
       '--events': 'list all events instead, with permissions, revocations, invitations, requests and devices',
       '--csv': 'print the result as CSV',

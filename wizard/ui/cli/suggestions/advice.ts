@@ -177,6 +177,8 @@ const rows: readonly (readonly [typed: string, advice: Advice])[] = [
 
   // These are options of another command.
   ['user extend', extendAccess],
+  ['user add --admin, user add --root', withOperand('for an administrator', 'user add --role=root', 'NAME')],
+  ['access explain …', withOperand('for everyone who can access a key', 'access history --at now --key', 'KEY')],
   ['user import', withOperand('to add the users of a spreadsheet', 'user add --from', 'FILE')],
   ['config set', setField],
   ['cert add-san', withOperand("to add a name to the members' certificates", 'apply --san', 'NAME')],

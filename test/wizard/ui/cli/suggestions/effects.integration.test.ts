@@ -122,6 +122,11 @@ const rows: Readonly<Record<string, (scene: Scene) => Promise<void>>> = {
     scene.t.false(await may(scene, 'bob', 'get', '/app/a'));
     await scene.run('user remove bob');
   },
+  async 'user add ops --admin'(scene) {
+    await scene.follow();
+    scene.t.true(await may(scene, 'ops', 'user', 'list'));
+  },
+  'access explain /app/a': prints(/^(?!.*^bob ).*^dee +readwrite/ms),
   'get users': prints(/^dee /m),
   'get roles': prints(/^shop /m),
   'get members': prints(/\bm1\b/),

@@ -3,6 +3,7 @@ import { publicMode } from '#pki';
 import { observeAccess } from '../../../../access/dir-site.ts';
 import { parseAccessDeclaration, printDeclaration, toAccessDeclaration } from '../../../../access/export.ts';
 import { formatPermissions } from '../../../../access/format-keys.ts';
+import { noCredentialText } from '../../../../access/history/format.ts';
 import { readAccess } from '../../../../access/live.ts';
 import {
   type AccessMode,
@@ -13,6 +14,7 @@ import {
   type MatrixRow,
 } from '../../../../access/matrix.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
+import { findUsersWithoutCredential } from '../../../../operations/credentials/lacking.ts';
 import { matrixPage } from '../../../../portal/pages/status-page.ts';
 import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
@@ -74,13 +76,19 @@ export async function accessExplainCommand(context: Context, given: Options<'acc
     const keys = intervalOf(given.prefix === true ? keysWithPrefix(key) : { key });
     const read = explainAccess(access, user, 'read', keys);
     const write = explainAccess(access, user, 'write', keys);
+    const plan = given.endpoints === undefined ? await findPlan(context) : undefined;
+    const lacksCredential =
+      plan !== undefined && (await findUsersWithoutCredential(openWorkspace(context, plan), [user])).has(user);
     return {
-      json: () => ({ user, authIsOn, read, write }),
+      json: () => ({ user, authIsOn, read, write, ...(lacksCredential && { lacksCredential }) }),
       text() {
         printExplanation(terminal, user, 'read', read);
         printExplanation(terminal, user, 'write', write);
       },
-      footer: authFooter(authIsOn),
+      footer: [
+        ...authFooter(authIsOn),
+        ...(lacksCredential ? [`${quoteIfNeeded(user)} has ${noCredentialText}, and so no access now`] : []),
+      ],
       exitCode: read.allowed || write.allowed ? exitCodes.done : exitCodes.failed,
     };
   });

@@ -1,18 +1,19 @@
 import { dayMs } from '#pki';
-import { eventColumns, grantColumns, keyAccessColumns, toCsv } from '../../../../access/history/csv.ts';
-import type { AccessHistory } from '../../../../access/history/events.ts';
-import { describeEvent, describeRanges } from '../../../../access/history/format.ts';
+import { eventColumns, grantColumns, keyAccessColumns, noteOn, toCsv } from '../../../../access/history/csv.ts';
+import { type AccessHistory, unknownAuthor } from '../../../../access/history/events.ts';
+import { describeEvent, describeRanges, noCredentialText } from '../../../../access/history/format.ts';
 import { grantsFromHistory, type RoleGrant, wasHeldDuring } from '../../../../access/history/grants.ts';
 import { explainUnknowns, findKeyAccess, type KeyAccess } from '../../../../access/history/permissions.ts';
 import { withUnrecordedChanges } from '../../../../access/history/unrecorded.ts';
 import { synchronizeHistory } from '../../../../access/records/synchronize.ts';
 import { openWorkspace } from '../../../../members/workspace.ts';
+import { findUsersWithoutCredential } from '../../../../operations/credentials/lacking.ts';
 import { observeStore } from '../../../../operations/credentials/observe.ts';
 import type { Plan } from '../../../../plan/plan.ts';
 import { endOf, expiryRule } from '../../../../plan/until.ts';
 import { command } from '../../../../util/errors/hints.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
-import { formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
+import { formatNames, formatTimestamp, quoteIfNeeded, quoteValue } from '../../../../util/format.ts';
 import { didYouMean } from '../../../../util/nearest.ts';
 import type { Options } from '../../catalogue/options.ts';
 import type { Context } from '../../command.ts';
@@ -22,9 +23,10 @@ import { readPlan } from '../plan-file.ts';
 
 /**
  * Returns the period that `--at` selects, in epoch milliseconds: a whole day in UTC, or a single moment. Without
- * `--at`, the period is unbounded.
+ * `--at`, the period is unbounded. `now` selects what has not ended.
  */
 function periodOf(given: Options<'access history'>, now: Date): readonly [start: number, end: number] {
+  if (given.at === 'now') return [Number.MAX_SAFE_INTEGER, Number.POSITIVE_INFINITY];
   const at = given.at === 'today' ? now.toISOString().slice(0, 10) : given.at;
   if (at === undefined) return [Number.NEGATIVE_INFINITY, Number.POSITIVE_INFINITY];
   const finding = expiryRule(at);
@@ -37,6 +39,7 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
   const { terminal, dirState } = context;
   if (given.csv === true && given.json === true) throw usageError('--csv and --json exclude each other');
   if (given.key !== undefined && given.events === true) throw usageError('--key and --events exclude each other');
+  if (given.at === 'now' && given.events === true) throw usageError('--at now excludes --events', 'use --at today');
   if (given.key === '') throw usageError('--key may not be empty');
   const [start, end] = periodOf(given, context.now());
   const plan = await readPlan(context);
@@ -62,20 +65,41 @@ export async function accessHistoryCommand(context: Context, given: Options<'acc
     };
   }
   if (given.key !== undefined) {
-    const grants = findKeyAccess(observed, given.key).filter(
-      (grant) => isSelected(grant) && wasHeldDuring(grant, start, end),
-    );
+    const grants = selectPeriod(terminal, findKeyAccess(observed, given.key).filter(isSelected), start, end);
+    const present = grants.flatMap(({ user, to }) => (to === undefined ? user : []));
+    const lacking = await findUsersWithoutCredential(openWorkspace(context, plan), present);
+    const rows = grants.map((grant) => ({ ...grant, note: noteOn(grant, lacking) }));
+    const ofLacking =
+      lacking.size === 0 ? [] : [`${noCredentialText}, and so no access now: ${formatNames([...lacking])}`];
     return {
-      json: () => ({ grants: grants.map(({ startedBy: _, ...grant }) => grant) }),
-      text: () => (asCsv ? terminal.bytes(toCsv(grants, keyAccessColumns)) : printKeyAccess(terminal, grants)),
-      footer: explainUnknowns(grants),
+      json: () => ({ grants: rows.map(({ startedBy: _, note, ...grant }) => ({ ...grant, ...(note && { note }) })) }),
+      text: () =>
+        asCsv ? terminal.bytes(toCsv(rows, [...keyAccessColumns, 'note'])) : printKeyAccess(terminal, grants),
+      footer: [...explainUnknowns(grants), ...ofLacking],
     };
   }
-  const grants = grantsFromHistory(observed.filter(isSelected)).filter((grant) => wasHeldDuring(grant, start, end));
+  const grants = selectPeriod(terminal, grantsFromHistory(observed.filter(isSelected)), start, end);
   return {
     json: () => ({ grants }),
     text: () => (asCsv ? terminal.bytes(toCsv(grants, grantColumns)) : printGrants(terminal, grants)),
   };
+}
+
+/** A grant that was made with etcdctl has the time at which it was noticed, so it may belong to an earlier period too. */
+function selectPeriod<Grant extends RoleGrant & { readonly startedBy?: string }>(
+  terminal: Terminal,
+  grants: readonly Grant[],
+  start: number,
+  end: number,
+): Grant[] {
+  const noticedLater = grants.flatMap(({ user, from, grantedBy, startedBy = grantedBy }) =>
+    startedBy === unknownAuthor && Date.parse(from) >= end ? user : [],
+  );
+  if (noticedLater.length > 0)
+    terminal.warn(
+      `${formatNames([...new Set(noticedLater)])} may have had more access then: a change in the store was only noticed later`,
+    );
+  return grants.filter((grant) => wasHeldDuring(grant, start, end));
 }
 
 /** Adds the changes that were made with etcdctl, which only the next apply or upkeep records, and warns of them. */

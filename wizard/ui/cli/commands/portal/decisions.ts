@@ -81,7 +81,7 @@ export async function listAccessRequests(context: Context): Promise<CommandResul
     text() {
       if (rows.length === 0)
         return terminal.say(
-          `no one waits for approval${plan.portal?.requests === undefined ? '; portal.requests in the plan lets new users request access' : ''}`,
+          `no one waits for approval${plan.portal?.requests === undefined ? `; to let new users request a role: ${command('apply --set', 'portal.requests.roles=[ROLE]')}` : ''}`,
         );
       terminal.table([
         ['USER', 'ROLE', 'SINCE (UTC)', 'FINGERPRINT', 'REASON'],
