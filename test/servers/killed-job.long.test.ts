@@ -1,5 +1,6 @@
 // The job of docs/how-to/automation.md is killed before a write to a host, and its DIR is lost. A colleague then revokes
-// a role, and the next job has to finish. QUORATE_TEST_SIZE=large tries every write.
+// a role, and the next job has to finish. QUORATE_TEST_SIZE=large tries every write, from
+// number KILLED_JOB_FIRST on.
 
 import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
@@ -9,14 +10,16 @@ import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import '../support/restore-environment.ts';
 import { sized } from '../support/size.ts';
 import { interruptingSsh, type KillPoint } from './killed-job.ts';
-import { createAgeKey, createRepository, planJob, revokeAndCommit, serveEtcd } from './pipeline.ts';
+import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { clientOf } from './site.ts';
 
 const triesAll = sized(false, true);
+/** Continues a search that was cut short. */
+const firstWrite = Number(process.env.KILLED_JOB_FIRST ?? 1);
 /** Each round uses up two users. */
-const maxRounds = sized(2, 80);
+const maxRounds = sized(2, 40);
 /** Debian has the first pair. A second round of the upgrade needs a downgrade, which 3.4 does not allow. */
 const etcdBinaries = (): readonly string[] =>
   triesAll ? [binaryOf('3.5'), binaryOf('3.6')] : [binaryOf('3.4'), which.sync('etcd-3.5')];
@@ -37,6 +40,7 @@ cluster:
   run: systemd
   settings: { snapshot-count: 5000 }
   ssh: { config: ${network.sshConfig} }
+pki: { keyType: ecdsa-p256 }
 members:
 ${members.slice(0, memberCount).join('')}admins: [${kim.key.entry}, ${jobKey.entry}]
 access:
@@ -108,7 +112,8 @@ const rows: readonly Row[] = [
       { action: 'start', number: 1 },
       { action: 'confirm', number: 1 },
     ],
-    async edit({ t, kim, root, members }, round) {
+    async edit({ t, kim, root, members, pull }, round) {
+      await pull();
       if (round > 0) await kim.runOk('member', 'remove', 'm3', '--yes');
       await kim.edit(/^admins:/m, `${members[2]}$&`);
       return async () => void t.is((await root('member', 'list')).match(/, started, m\d, .*, false$/gm)?.length, 3);
@@ -135,14 +140,15 @@ const rows: readonly Row[] = [
 
 /** @returns False if the job has ended before it reached the point. */
 async function tryPoint(site: Site, row: Row, point: KillPoint, round: number): Promise<boolean> {
-  const { t, network, repository, kim, jobKey, pull } = site;
+  const { t, network, repository, kim, jobKey } = site;
   const ann = await clientOf(t, network, kim, `ann${round}`);
   const verify = await row.edit(site, round);
   await kim.shell('git commit -am Edit; git push');
   const ssh = await interruptingSsh(t, point);
   const killed = await repository.applyWith(jobKey.file, ssh.folder);
   const write = await ssh.stoppedBefore();
-  t.log(`${JSON.stringify(point)}: ${write ?? 'not reached'}`);
+  // A search takes many minutes, and AVA prints `t.log` only at its end.
+  process.stdout.write(`${JSON.stringify(point)}: ${write ?? 'not reached'}\n`);
   t.is(killed.code, write === undefined ? 0 : { KILL: 137, TERM: 130 }[point.signal ?? 'KILL'], killed.output);
 
   // A killed job's lease expires after a minute. Only the first round waits for that.
@@ -153,11 +159,11 @@ async function tryPoint(site: Site, row: Row, point: KillPoint, round: number): 
   await kim.shell(revokeAndCommit.replace('revoke ann', `revoke ann${round}`));
   t.is(await ann('put', '/app/a', '1'), 'refused');
 
-  const next = await repository.apply(jobKey.file, planJob);
+  const next = await repository.apply(jobKey.file);
   t.is(next.code, 0, next.output);
+  t.regex(next.output, /^demo matches its plan/m);
   await verify();
   t.is(await ann('put', '/app/a', '1'), 'refused');
-  await pull();
   return write !== undefined;
 }
 
@@ -172,7 +178,7 @@ for (const row of rows)
         if (triesAll) t.timeout(3 * 60 * 60_000);
         const site = await setUp(t, engine, row.memberCount ?? 3);
         let round = 0;
-        for (const point of row.sample) t.true(await tryPoint(site, row, point, round++), JSON.stringify(point));
-        for (let number = 1; triesAll && (await tryPoint(site, row, { number }, round++));) number += 1;
+        if (triesAll) while (await tryPoint(site, row, { number: firstWrite + round }, round)) round += 1;
+        else for (const point of row.sample) t.true(await tryPoint(site, row, point, round++), JSON.stringify(point));
       },
     );

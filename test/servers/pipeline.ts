@@ -55,6 +55,8 @@ export async function createAgeKey(t: ExecutionContext, name: string) {
 export async function createRepository(t: ExecutionContext, machine: AdminMachine) {
   const tools = temporaryFolder(t);
   const origin = join(tools, 'origin.git');
+  // As on a runner that is kept, a job finds the downloads of earlier ones.
+  const cache = temporaryFolder(t);
   await writeFile(join(tools, 'quorate'), `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 });
   await writeFile(join(tools, 'gitconfig'), '[user]\nname = Test\nemail = test@example.org\n[pull]\nff = only\n');
   await execute('git', ['init', '--quiet', '--bare', '--initial-branch=main', origin]);
@@ -82,7 +84,7 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
   async function runJob(script: string, revision: string, variables: NodeJS.ProcessEnv = {}) {
     const [checkout, scratch] = [temporaryFolder(t), temporaryFolder(t)];
     await runOk(checkout, `git clone --quiet '${origin}' .; git checkout --quiet ${revision}`);
-    const result = await run(checkout, script, { ...variables, TMPDIR: scratch, XDG_CACHE_HOME: temporaryFolder(t) });
+    const result = await run(checkout, script, { ...variables, TMPDIR: scratch, XDG_CACHE_HOME: cache });
     t.is(await runOk(checkout, "git status --porcelain --ignored -- ':!kits'"), '', result.output);
     if (result.code !== 137) t.is(await runOk(checkout, `find '${scratch}' -name '*.key'`), '', result.output);
     return { ...result, scratch, kits: join(checkout, 'kits') };
@@ -125,7 +127,7 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
 /** Serves these binaries of etcd like its download server, and returns their versions. */
 export async function serveEtcd(
   t: ExecutionContext,
-  network: Pick<Servers<0>, 'admin'>,
+  network: Pick<Servers<0>, 'admin' | 'sshConfig'>,
   binaries: readonly string[],
 ): Promise<string[]> {
   const mirror = temporaryFolder(t);
