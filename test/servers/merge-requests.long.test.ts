@@ -27,6 +27,7 @@ cluster:
   engine: ${engine}${engine === 'etcd' ? `\n  etcdVersion: ${versions[0]}` : ''}
   run: systemd
   ssh: { config: ${network.sshConfig} }
+pki: { keyType: ecdsa-p256 }
 members:
 ${members.join('')}admins: [${kim.key.entry}, ${jobKey.entry}]
 upkeep: { onHosts: true }
@@ -117,7 +118,7 @@ async function changeMembers({ t, network, kim, merge, addUser, root }: Site): P
   const openKit = await addUser('cy', 'roles: [writer]');
   await kim.edit('  run: systemd\n', '$&  settings: { snapshot-count: 5000 }\n');
   const partial = await merge(/user cy/, { code: 1 });
-  t.regex(partial.output, /users and roles.* in effect/);
+  t.regex(partial.output, /^cy gains readwrite prefix \/app\/$.*^error: m2: /ms);
   t.is(await (await openKit(partial))('put', '/app/cy', '1'), 'OK');
 
   await kim.edit(`host: ${h2.address}`, `host: ${h5.address}, replaces: ${h2.address}`);
