@@ -1,6 +1,7 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { quoteShell } from '#templates';
 import { onDisk } from '../../../../wizard/dir/dir-state.ts';
 import { Host } from '../../../../wizard/members/runtime/hosts/host.ts';
 import { hostLayoutFor } from '../../../../wizard/members/runtime/runtimes.ts';
@@ -12,6 +13,7 @@ import { withSshPool } from '../../../../wizard/members/runtime/ssh/ssh-pool.ts'
 import { localChannel } from '../../../../wizard/members/runtime/ssh/this-machine.ts';
 import { defaultPlan, type Member, type Plan } from '../../../../wizard/plan/plan.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
+import { requires } from '../../../support/required-tools.ts';
 
 const member: Member = { name: 'm1', host: '10.0.0.1', clientPort: 2379, peerPort: 2380, addresses: [] };
 const plan: Plan = { ...defaultPlan, cluster: { name: 'demo', engine: 'included', run: 'systemd' }, members: [member] };
@@ -79,3 +81,15 @@ test('a script reaches its shell through a sudo that reads past the password', a
   t.is(connection.privilege, 'sudo with a password');
   t.is(await connection.run('cat', [], { signal, input: [Buffer.from('input')] }), 'input');
 });
+
+for (const shell of ['sh', 'tcsh', 'fish'])
+  requires(shell).test(`a script runs whole or not at all, with ${shell} as the login shell`, async (t) => {
+    const run = (maxBytes: number): Promise<string> => {
+      const spawn: Channel['spawn'] = (command, signal) =>
+        localChannel.spawn(`head -c ${maxBytes} | ${shell} -c ${quoteShell(command)}`, signal);
+      const options = { signal: AbortSignal.timeout(60_000), input: [Buffer.from('input')] };
+      return new HostConnection('m1', { ...localChannel, spawn }, {}).run('echo "ü $1"\ncat', ['a'], options);
+    };
+    t.is(await run(1_000), 'ü a\ninput');
+    await t.throwsAsync(run(26), { code: 'host-failed' });
+  });

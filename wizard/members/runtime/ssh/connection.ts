@@ -28,12 +28,20 @@ const maxPasswordPrompts = 3;
  */
 const marker = 'quorate:';
 
+/** Follows the script, so that an incomplete one is not run. */
+const trailer = `#${marker}`;
+
 /**
- * The shell code that reads a script from one line of stdin and runs it. The script is not passed as an argument,
- * because the login shell may be any shell, and tcsh executes each line of a quoted script itself. `read` leaves the
- * rest of the input to the script, and fails if the line is incomplete.
+ * The shell code that reads a script from stdin and runs it. The script is not passed as an argument, because the login
+ * shell may be any shell, and tcsh executes each line of a quoted script itself. The marker is followed by the script's
+ * size, so that dd leaves the rest of the input to the script. `read` would too, but with a system call for each byte.
  */
-const loader = `echo ${marker}; while IFS= read -r line; do case $line in ${marker}*) eval "$(printf %b "\${line#${marker}}")"; exit;; esac; done; exit 1`;
+const loader = [
+  `echo ${marker}`,
+  `while IFS= read -r line; do case $line in ${marker}*) break;; esac; done`,
+  `script=$(dd bs="\${line#${marker}}" count=1 iflag=fullblock status=none) || exit`,
+  `case $script in *"${trailer}") eval "$script";; *) exit 1;; esac`,
+].join('; ');
 
 /** How a command becomes root. */
 interface Sudo {
@@ -225,7 +233,8 @@ export class HostConnection {
         // swallow it.
         await loaded;
       }
-      yield Buffer.from(`${marker}${script.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')}\n`);
+      const framed = `${script}\n${trailer}`;
+      yield Buffer.from(`${marker}${Buffer.byteLength(framed)}\n${framed}`);
       yield* options.input ?? [];
     }
     let text = '';
