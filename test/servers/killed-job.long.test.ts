@@ -8,16 +8,21 @@ import which from 'which';
 import type { EngineName } from '../../wizard/plan/plan.ts';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import '../support/restore-environment.ts';
+import { join } from 'node:path';
 import { sized } from '../support/size.ts';
 import { interruptingSsh, type KillPoint } from './killed-job.ts';
 import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { clientOf } from './site.ts';
+import { setVersion, twoVersions } from './two-versions.ts';
 
 const triesAll = sized(false, true);
 /** Continues a search that was cut short. */
 const firstWrite = Number(process.env.KILLED_JOB_FIRST ?? 1);
+/** With two hosts, a step can also reach only some of them, and the search takes half the time. */
+const hostCount = sized<2 | 3>(3, 2);
+const lastMember = `m${hostCount}`;
 /** Each round uses up two users. */
 const maxRounds = sized(2, 40);
 /** Debian has the first pair. A second round of the upgrade needs a downgrade, which 3.4 does not allow. */
@@ -25,7 +30,7 @@ const etcdBinaries = (): readonly string[] =>
   triesAll ? [binaryOf('3.5'), binaryOf('3.6')] : [binaryOf('3.4'), which.sync('etcd-3.5')];
 
 async function setUp(t: ExecutionContext, engine: EngineName, memberCount: number) {
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootServers(t, hostCount));
   const versions = engine === 'etcd' ? await serveEtcd(t, network, etcdBinaries()) : [];
   const repository = await createRepository(t, network);
   const [kim, jobKey] = [await repository.clone('kim'), await createAgeKey(t, 'ci')];
@@ -69,6 +74,8 @@ interface Row {
   edit(site: Site, round: number): Promise<() => Promise<void>>;
 }
 
+let installations: ReturnType<typeof twoVersions> | undefined;
+
 const rows: readonly Row[] = [
   {
     title: 'a setting',
@@ -101,22 +108,42 @@ const rows: readonly Row[] = [
       await kim.edit(older, newer);
       return async () => {
         const status = await root('endpoint', 'status', '--cluster');
-        t.is(status.split('\n').filter((line) => line.includes(`, ${newer},`)).length, 3, status);
+        t.is(status.split('\n').filter((line) => line.includes(`, ${newer},`)).length, hostCount, status);
+      };
+    },
+  },
+  {
+    title: 'an upgrade',
+    engines: ['included'],
+    sample: [{ action: 'restart', number: 2 }],
+    async edit({ t, kim, network, repository }, round) {
+      const [, installation] = await (installations ??= twoVersions(t));
+      const version = `99.0.${round + 1}`;
+      await setVersion(installation, version);
+      await repository.install(join(installation, 'dist/bundle/main.js'));
+      await kim.edit(/$/, `# Quorate ${version}\n`);
+      return async () => {
+        for (const host of network.servers)
+          t.regex(
+            await host.run('readlink /proc/$(systemctl show -p MainPID --value quorate)/exe'),
+            new RegExp(`/${version}-`),
+          );
       };
     },
   },
   {
     title: 'a new member',
-    memberCount: 2,
+    memberCount: hostCount - 1,
     sample: [
       { action: 'start', number: 1 },
       { action: 'confirm', number: 1 },
     ],
     async edit({ t, kim, root, members, pull }, round) {
       await pull();
-      if (round > 0) await kim.runOk('member', 'remove', 'm3', '--yes');
-      await kim.edit(/^admins:/m, `${members[2]}$&`);
-      return async () => void t.is((await root('member', 'list')).match(/, started, m\d, .*, false$/gm)?.length, 3);
+      if (round > 0) await kim.runOk('member', 'remove', lastMember, '--yes');
+      await kim.edit(/^admins:/m, `${members.at(-1)}$&`);
+      return async () =>
+        void t.is((await root('member', 'list')).match(/, started, m\d, .*, false$/gm)?.length, hostCount);
     },
   },
   {
@@ -176,7 +203,7 @@ for (const row of rows)
       `after a job is killed during ${row.title}, a revocation works and the next job finishes (${engine})`,
       async (t) => {
         if (triesAll) t.timeout(3 * 60 * 60_000);
-        const site = await setUp(t, engine, row.memberCount ?? 3);
+        const site = await setUp(t, engine, row.memberCount ?? hostCount);
         let round = 0;
         if (triesAll) while (await tryPoint(site, row, { number: firstWrite + round }, round)) round += 1;
         else for (const point of row.sample) t.true(await tryPoint(site, row, point, round++), JSON.stringify(point));

@@ -57,7 +57,9 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
   const origin = join(tools, 'origin.git');
   // As on a runner that is kept, a job finds the downloads of earlier ones.
   const cache = temporaryFolder(t);
-  await writeFile(join(tools, 'quorate'), `#!/bin/sh\nexec '${process.execPath}' '${main}' "$@"\n`, { mode: 0o755 });
+  const install = (bin: string): Promise<void> =>
+    writeFile(join(tools, 'quorate'), `#!/bin/sh\nexec '${process.execPath}' '${bin}' "$@"\n`, { mode: 0o755 });
+  await install(main);
   await writeFile(join(tools, 'gitconfig'), '[user]\nname = Test\nemail = test@example.org\n[pull]\nff = only\n');
   await execute('git', ['init', '--quiet', '--bare', '--initial-branch=main', origin]);
 
@@ -93,6 +95,8 @@ export async function createRepository(t: ExecutionContext, machine: AdminMachin
   const asJob = (keyFile: string) => ({ AGE_KEY: keyFile, GITLAB_USER_LOGIN: 'merger' });
 
   return {
+    /** Gives the jobs and the administrators' shells another Quorate. */
+    install,
     review: (branch: string) => runJob(reviewJob, branch),
     /** @param more - Commands that run after the job's own. */
     apply: (keyFile: string, more = '') => runJob(`set -e\n${applyJob}\n${more}`, 'main', asJob(keyFile)),

@@ -21,8 +21,14 @@ export async function twoVersions(
   await execute('tar', ['-xzf', archive, '-C', folder]);
   const [older, newer] = [join(folder, releaseInstallPath(version())), join(folder, 'newer')];
   await cp(older, newer, { recursive: true, verbatimSymlinks: true });
-  // The build copies the version into the bin.
-  for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(newer, path)))
-    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(`"${version()}"`, `"${newerVersion}"`));
+  await setVersion(newer, newerVersion);
   return [older, newer, archive];
+}
+
+/** Changes the version of an installation. */
+export async function setVersion(installation: string, to: string): Promise<void> {
+  const from = JSON.parse(await readFile(join(installation, 'package.json'), 'utf8')).version;
+  // The build copies the version into the bin.
+  for (const file of ['package.json', 'dist/bundle/main.js'].map((path) => join(installation, path)))
+    await writeFile(file, (await readFile(file, 'utf8')).replaceAll(`"${from}"`, `"${to}"`));
 }

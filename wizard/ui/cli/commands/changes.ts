@@ -22,13 +22,13 @@ const marks = { add: ['green', '+'], change: ['yellow', '~'], remove: ['red', '-
 /** The maximum width of the subject column, so that one long subject does not widen every line. */
 const maxSubjectWidth = 32;
 
-function describeState({ cluster, members }: Plan, { live, added, changes, isIdle }: ChangeSet): string {
+function describeState({ cluster, members }: Plan, { live, added, changes, departures, isIdle }: ChangeSet): string {
   if (isIdle) return `${cluster.name} (not running)`;
   const { serving, list } = live;
   if (!isAnyReachable(live)) return `${cluster.name} (no member responds)`;
   if (serving.length === 0) return `${cluster.name} (not healthy)`;
-  // Omit the count: only the plan's members were queried, and a rejected plan may not match the cluster.
-  if (changes.some(({ outcome }) => outcome === 'refused')) return cluster.name;
+  // Omit the count: only the plan's members were queried, and the cluster may have others.
+  if (departures.length > 0 || changes.some(({ outcome }) => outcome === 'refused')) return cluster.name;
   const size = list?.length ?? members.length - added.length;
   return `${cluster.name} (${serving.length} of ${pluralize(size, 'member')} serving)`;
 }
