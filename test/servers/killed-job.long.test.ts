@@ -9,6 +9,7 @@ import type { EngineName } from '../../wizard/plan/plan.ts';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import '../support/restore-environment.ts';
 import { join } from 'node:path';
+import { shared } from '../support/shared-fixture.ts';
 import { sized } from '../support/size.ts';
 import { interruptingSsh, type KillPoint } from './killed-job.ts';
 import { createAgeKey, createRepository, revokeAndCommit, serveEtcd } from './pipeline.ts';
@@ -74,7 +75,7 @@ interface Row {
   edit(site: Site, round: number): Promise<() => Promise<void>>;
 }
 
-let installations: ReturnType<typeof twoVersions> | undefined;
+const installationsOf = shared(twoVersions);
 
 const rows: readonly Row[] = [
   {
@@ -117,7 +118,7 @@ const rows: readonly Row[] = [
     engines: ['included'],
     sample: [{ action: 'restart', number: 2 }],
     async edit({ t, kim, network, repository }, round) {
-      const [, installation] = await (installations ??= twoVersions(t));
+      const [, installation] = await installationsOf(t);
       const version = `99.0.${round + 1}`;
       await setVersion(installation, version);
       await repository.install(join(installation, 'dist/bundle/main.js'));
