@@ -31,6 +31,7 @@ import { requireVerifiedEnd } from '../credentials/unverified.ts';
 import { type ConfirmShortening, commitDecision, requireInStore, type WrittenDecision } from './commit.ts';
 import { decideGrant, decideRevocation, type GrantRequest, hasEndDatesFor } from './grant-decisions.ts';
 import { findKitFault } from './issued-kit.ts';
+import { requireNoPendingGrant } from './pending-grants.ts';
 import { overlap, rightsIn, withoutStoredPermissions } from './prefixes.ts';
 import { type AccessState, isPlanEnough, readStateOfUsers, requireStore, requireStoreOnceStarted } from './state.ts';
 
@@ -202,6 +203,12 @@ export async function revokeAccess(workspace: Workspace, request: GrantRequest):
     toEffectivePermissions(withoutStoredPermissions(held, permissions)),
   );
   const result = requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
+  await requireNoPendingGrant(result.workspace, {
+    subject: user,
+    roles,
+    permissions: rightsIn(permissions),
+    heldIn: (access) => ({ roles: access.users.get(user) ?? [], permissions: effectiveUserPermissions(access, user) }),
+  });
   if (result.isOnlyPlanned) return { ...result, verifications: [] };
   if (wasRevokedElsewhere(decision.state, request)) await oweInDir(result.workspace, [user], async () => {});
   warnOfMissedAccess(workspace.report, result, request);

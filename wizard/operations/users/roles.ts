@@ -1,8 +1,12 @@
 // Creates, changes and removes one role. Each operation is safe to repeat, and the caller must hold DIR's lock.
 
+import { effectiveRolePermissions } from '../../access/users-and-roles.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { isFilesOnly, type Role } from '../../plan/plan.ts';
+import { quoteIfNeeded } from '../../util/format.ts';
 import { commitDecision, requireInStore, type WrittenDecision } from './commit.ts';
+import { requireNoPendingGrant } from './pending-grants.ts';
+import { rightsIn } from './prefixes.ts';
 import { decideRoleAddition, decideRoleNarrowing, decideRoleRemoval, decideRoleWidening } from './role-decisions.ts';
 import { readAccessState, requireStoreOnceStarted } from './state.ts';
 
@@ -35,7 +39,14 @@ export async function grantPermissions(workspace: Workspace, role: Role): Promis
  */
 export async function revokePermissions(workspace: Workspace, role: Role): Promise<WrittenDecision> {
   const decision = decideRoleNarrowing(await readAccessState(workspace), role);
-  return requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
+  const result = requireInStore(await commitDecision(workspace, decision, { endsAccess: true }));
+  await requireNoPendingGrant(result.workspace, {
+    subject: `the role ${quoteIfNeeded(role.name)}`,
+    roles: [],
+    permissions: rightsIn(role.permissions),
+    heldIn: (access) => ({ roles: [], permissions: effectiveRolePermissions(access, role.name) }),
+  });
+  return result;
 }
 
 /**

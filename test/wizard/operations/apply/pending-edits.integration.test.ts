@@ -37,3 +37,22 @@ test('edits that are not applied yet are described once, and not as faults', asy
   await once(otherProgram, 'listening');
   t.regex(await print('plan', '--live'), new RegExp(`^error: .*${peerPort}`, 'm'));
 });
+
+test('a revocation does not succeed while a pending edit would give the access', async (t) => {
+  const cluster = await plannedCluster(t);
+  for (const line of ['apply --yes', 'role add logs --read /logs/'])
+    t.like(await cluster.run(line.split(' ')), { code: 0 });
+  cluster.writePlan((text) =>
+    text.replace(/roles: \[ ?writer/, '$&, logs').replace(/access: read\b/, 'access: readwrite'),
+  );
+  for (const [line, given] of [
+    ['user revoke app logs', 'app the role logs'],
+    ['user revoke app --read /logs/', 'app read prefix /logs/'],
+    ['role revoke logs --write /logs/', 'the role logs write prefix /logs/'],
+  ] as const) {
+    const { code, stderr } = await cluster.run(line.split(' '));
+    t.true(stderr.includes(`the next apply would give ${given};`), stderr);
+    t.is(code, 2);
+  }
+  t.like(await cluster.run(['user', 'revoke', 'app', '--read', '/other/']), { code: 0 });
+});
