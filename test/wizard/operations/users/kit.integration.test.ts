@@ -132,9 +132,12 @@ test('user kit unpacks and tests a packed kit, and overwrites nothing', async (t
   );
   t.deepEqual(filesBelow(out), ['README.md', 'bob.crt', 'bob.env', 'bob.key', 'ca.crt']);
   t.is(statSync(join(out, 'bob.key')).mode & 0o777, 0o600);
-  const again = await kit(passphrase);
-  t.is(again.code, 1);
-  t.regex(again.stderr, /it already exists/);
+  writeFileSync(join(out, 'bob.crt'), 'an earlier certificate');
+  t.like(await kit(passphrase), { code: 0 });
+  writeFileSync(join(out, 'bob.key'), 'another key');
+  rmSync(join(out, 'ca.crt'));
+  t.regex((await kit(passphrase)).stderr, /not the key of this kit\nhint: move that folder away/);
+  t.deepEqual(filesBelow(out), ['README.md', 'bob.crt', 'bob.env', 'bob.key']);
 
   const trap = join(theirs, 'trap');
   const victim = join(theirs, 'victim');

@@ -8,6 +8,8 @@ import {
   privateMode,
   publicMode,
   readBytes,
+  readTextIfPresent,
+  replaceFile,
   writeNewFile,
 } from '#pki';
 import { loadKitLine, quoteShellIfNeeded } from '#templates';
@@ -18,7 +20,7 @@ import { packedKitFolderName } from '../../../../operations/portal/kit-name.ts';
 import { testKitAndSettings } from '../../../../operations/users/application-login.ts';
 import { findKit, installKitKey } from '../../../../operations/users/kit-folder.ts';
 import { requestAccess } from '../../../../operations/users/request.ts';
-import { exitCodes } from '../../../../util/errors/errors.ts';
+import { exitCodes, WizardError } from '../../../../util/errors/errors.ts';
 import { usageError } from '../../../../util/errors/usage.ts';
 import { quoteValue } from '../../../../util/format.ts';
 import { type Options, resolveOptionalPath } from '../../catalogue/options.ts';
@@ -90,6 +92,14 @@ function readKitPassphrase({ terminal }: Context, file: string, given: Options<'
   );
 }
 
+async function requireNoneExists(folder: string, names: readonly string[]): Promise<void> {
+  for (const name of names)
+    if (await pathExists(join(folder, name)))
+      throw new WizardError('files-refused', `${folder} already has ${name}, and not the key of this kit`, {
+        hint: 'move that folder away, or name a new one with --out',
+      });
+}
+
 async function unpacked(context: Context, file: string, given: Options<'user kit'>): Promise<string> {
   const { terminal } = context;
   const bytes = await readBytes(file, maxArchiveBytes);
@@ -104,9 +114,14 @@ async function unpacked(context: Context, file: string, given: Options<'user kit
     secrets.map((file) => join(folder, file)),
     'name a new folder with --out',
   );
+  // A later kit with the same key has a renewed certificate or other endpoints. Another key is never overwritten.
+  const installedKey = await readTextIfPresent(join(folder, `${name}.key`));
+  const isUpdate = installedKey !== undefined && installedKey === files[`${name}.key`];
+  if (!isUpdate) await requireNoneExists(folder, Object.keys(files));
+  const write = isUpdate ? replaceFile : writeNewFile;
   await ensureFolder(folder);
   for (const [file, text] of Object.entries(files))
-    await writeNewFile(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
+    await write(join(folder, file), text, file.endsWith('.crt') ? publicMode : privateMode);
   terminal.result(terminal.resultPath(folder));
   return folder;
 }

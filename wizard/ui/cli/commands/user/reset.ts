@@ -84,7 +84,9 @@ const replacers: Readonly<Record<Way, Replacer>> = {
     const kit = join(dir, kitFolder(name));
     const print = (): void => {
       terminal.resultForScripts(kit);
-      terminal.next(`send the new kit to ${name}`, command('user export', name));
+      const hasRecipient = requireUser(workspace.plan, name).recipient !== undefined;
+      if (hasRecipient) terminal.next('run the latest job again, or write the new kit', command('apply --kits FOLDER'));
+      else terminal.next(`send the new kit to ${name}`, command('user export', name));
     };
     return { json: { kit }, verifications, print };
   },
