@@ -80,7 +80,10 @@ export const upkeepSchema = z.strictObject({
 
 export const recipientRule: ValidationRule<string> = (value) => {
   // Omit the value from the message: it may be the secret key.
-  const finding = { what: 'is not an age public key', hint: 'age-keygen -y FILE prints it; it begins with age1' };
+  const finding = {
+    what: 'is not an age public key',
+    hint: 'copy all of it from age-keygen -y FILE; it begins with age1',
+  };
   return /^age1(pq1[02-9ac-hj-np-z]{1000,3000}|[02-9ac-hj-np-z]{58})$/.test(value) &&
     bech32.decodeUnsafe(value, false) !== undefined
     ? undefined

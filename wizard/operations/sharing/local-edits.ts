@@ -87,8 +87,9 @@ export async function mergeLocalEdits(own: DirState, pulled: DirState): Promise<
   if (ofFile === undefined) return { text: applied, loss: 'it is outdated, and the later changes could not be merged' };
   const [theirs, ours] = [catchUp(written, ofFile), contentOf(applied)];
   const { value, conflicts } = mergeEdits({ base: catchUp(base, ofBase ?? []).value, ours, theirs: theirs.value });
-  const text = isDeepStrictEqual(value, contentOf(written)) ? written : withValue(written, value);
-  const lost = [...new Set([...theirs.conflicts, ...conflicts])];
+  const isKept = isDeepStrictEqual(value, contentOf(written));
+  const text = isKept ? written : withValue(written, value);
+  const lost = isKept ? [] : [...new Set([...theirs.conflicts, ...conflicts])];
   return {
     text: withRevision(text, Math.max(revisionOf(written), revisionOf(applied))),
     ...(lost.length > 0 && { loss: `an applied change conflicts with its edit of ${lost.join(', ')}` }),

@@ -5,7 +5,8 @@ import { readText } from '#pki';
 import { planFile } from '../../../dir/layout.ts';
 import { listChangesBetween } from '../../../operations/apply/between-plans.ts';
 import { openPlanText, refuseNewMistakes } from '../../../plan/parse.ts';
-import { exitCodes } from '../../../util/errors/errors.ts';
+import type { Plan } from '../../../plan/plan.ts';
+import { exitCodes, WizardError } from '../../../util/errors/errors.ts';
 import { usageError } from '../../../util/errors/usage.ts';
 import { pluralize } from '../../../util/format.ts';
 import type { Options } from '../catalogue/options.ts';
@@ -22,6 +23,21 @@ export function requireOnlyBase(given: Options<'plan'>): void {
   if (other !== undefined) throw usageError('--base compares only two plan files', `omit --${other}`);
 }
 
+/** The author of the edit can't correct the base, so the usual hint would mislead them. */
+async function readBase(file: string): Promise<Plan> {
+  const text = await readText(file);
+  try {
+    return openPlanText(text, file).plan;
+  } catch (cause) {
+    if (!(cause instanceof WizardError)) throw cause;
+    throw new WizardError(cause.code, `the edit can't be reviewed, because its base, ${file}, is not a valid plan`, {
+      cause,
+      findings: text.trim() === '' ? [] : cause.findings,
+      hint: 'give --base the last valid plan; a first plan has no base, and is checked by quorate plan --offline',
+    });
+  }
+}
+
 /** Lists the changes from the plan in `file`, which may be a pipe, to the plan in `edited`, by default DIR's. */
 export async function compareWithBase(
   { dir, terminal }: Context,
@@ -29,7 +45,7 @@ export async function compareWithBase(
   edited?: string,
 ): Promise<CommandResult> {
   const path = edited ?? join(dir, planFile);
-  const { plan: base } = openPlanText(await readText(file), file);
+  const base = await readBase(file);
   const { plan, warnings } = refuseNewMistakes(openPlanText(await readText(path), path), base);
   const changes = listChangesBetween(base, plan);
   terminal.holdMessages();

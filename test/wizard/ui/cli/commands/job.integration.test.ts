@@ -34,6 +34,7 @@ test('a job refuses bad input before it contacts a host', async (t) => {
     [`plan --plan ${shared} --identity ${shared}`, failed, /contains no secret key/],
     [`apply --plan ${unshared} --identity ${key.file}`, failed, /keep no copy of DIR/],
     [`apply --plan ${folder}/none.yaml --identity ${key.file}`, failed, /none\.yaml/],
+    [`plan --base ${key.file} --plan ${shared}`, failed, /its base, \S+, is not a valid plan/],
   ] as const) {
     const ended = await runHere(line.split(' '));
     t.is(ended.code, code, `${line}: ${ended.stderr}`);
