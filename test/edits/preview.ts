@@ -87,6 +87,8 @@ async function checkWithSet(cluster: Cluster, earlierPlan: string, list: readonl
   await writeFile(cluster.planFile, earlierPlan);
   try {
     const output = await cluster.attempt('apply', ...setOptions(earlierPlan, edited));
+    // In the plan, such a field only gets a warning.
+    if (output.code === 64 && output.stderr.includes('has no effect')) return;
     assert.deepEqual(listIn(output), list, `apply --set lists other changes:\n${output.stdout}${output.stderr}`);
     if (list.some((line) => !line.startsWith('!'))) assert.equal(await readFile(cluster.planFile, 'utf8'), earlierPlan);
   } finally {

@@ -195,7 +195,7 @@ export async function fetchInstallerReleases(
   const chosen = release?.architecture ?? wanted;
   const toolsRelease = await layout.toolsRelease?.({ ...request, architecture: chosen });
   requireArchitecture(toolsRelease, chosen);
-  if (wanted !== undefined && (release ?? toolsRelease) === undefined)
+  if (wanted !== undefined && (release?.architecture ?? toolsRelease?.architecture) === undefined)
     throw usageError('--arch has no effect: the installers contain no release', 'omit it');
   return { release, toolsRelease };
 }
