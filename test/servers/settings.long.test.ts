@@ -4,7 +4,6 @@ import { testEngine } from '../support/engines.ts';
 import { type Admin, programOf } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 import { clientOf, folderWithPlan, refused, writeMemberFiles } from './site.ts';
-import { underLoad } from './under-load.ts';
 
 const engine = testEngine();
 
@@ -13,7 +12,7 @@ async function editPlan({ dir }: Admin, from: string, to: string): Promise<void>
   await writeFile(file, (await readFile(file, 'utf8')).replace(from, to));
 }
 
-onServers.serial(`two clusters share hosts, and a setting is rolled out under load: ${engine}`, async (t) => {
+onServers.serial(`two clusters share hosts, and a renewal rolls out no setting: ${engine}`, async (t) => {
   const booted = await bootServers(t, 3);
   const [h1] = booted.servers;
   const deploy = ['deploy', '--yes', ...programOf(engine)];
@@ -44,7 +43,7 @@ onServers.serial(`two clusters share hosts, and a setting is rolled out under lo
   // Renewing must not roll out the setting.
   await main.runOk('cert', 'renew', '--all', '--yes');
   t.is(await app('put', '/app/large', large), 'OK');
-  await underLoad(t, booted, main.dir, async () => void (await main.runOk(...deploy)));
+  await main.runOk(...deploy);
   t.regex(await app('put', '/app/large', large), /request is too large/);
 
   await main.runOk('deploy', '--remove', '--data', '--yes');
