@@ -1,3 +1,6 @@
+// Imported, because reading the global `Buffer` calls a getter each time.
+import { Buffer } from 'node:buffer';
+
 /** A view of the bytes, not a copy. */
 export const asBuffer = (bytes: Uint8Array): Buffer =>
   Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -14,14 +17,32 @@ export const keyToLatin1 = (key: Uint8Array): string => asBuffer(key).toString('
 
 export const keyFromLatin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
-/** Compares a key in Latin-1 form with a key in bytes, like `Buffer.compare`, without converting either. */
-export function compareLatin1(text: string, key: Uint8Array): number {
-  const length = Math.min(text.length, key.length);
+/** Compares `a[aFrom..aTo]` with `b[bFrom..bTo]` like `Buffer.compare`, whose call costs more than most keys do. */
+export function compareSlices(
+  a: Uint8Array,
+  aFrom: number,
+  aTo: number,
+  b: Uint8Array,
+  bFrom: number,
+  bTo: number,
+): number {
+  const length = Math.min(aTo - aFrom, bTo - bFrom);
   for (let at = 0; at < length; at++) {
-    const order = text.charCodeAt(at) - (key[at] as number);
+    const order = (a[aFrom + at] as number) - (b[bFrom + at] as number);
     if (order !== 0) return order;
   }
-  return text.length - key.length;
+  return aTo - aFrom - (bTo - bFrom);
+}
+
+/** Up to this length, a loop copies faster than `set`. */
+const maxLoopBytes = 48;
+
+/** Copies all bytes into `target`, starting at `at`. Returns the offset after them. */
+export function copyBytes(bytes: Uint8Array, target: Uint8Array, at: number): number {
+  const { length } = bytes;
+  if (length <= maxLoopBytes) for (let n = 0; n < length; n++) target[at + n] = bytes[n] as number;
+  else target.set(bytes, at);
+  return at + length;
 }
 
 const two32 = 2 ** 32;

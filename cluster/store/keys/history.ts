@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Buffer } from 'node:buffer';
 import { type LeaseId, noLease, type Revision, revision } from '../../numbers.ts';
 import type { Table, TableSource } from '../../tables.ts';
 import {

@@ -1,4 +1,5 @@
-import { asBuffer, readUint64, writeUint64 } from '../../bytes.ts';
+import { Buffer } from 'node:buffer';
+import { asBuffer, copyBytes, readUint64, writeUint64 } from '../../bytes.ts';
 import { type LeaseId, leaseId, noLease, type Revision, revision } from '../../numbers.ts';
 import { maxVarintBytes, VarintReader, writeVarint } from '../../varints.ts';
 
@@ -147,8 +148,7 @@ export function encodeRecord(record: RevisionRecord): Buffer {
   }
   if (leased) at = bytes.writeBigUInt64BE(BigInt.asUintN(64, lease), at);
   const row = rowWithFields(at, key.length + value.length);
-  row.set(key, at);
-  row.set(value, at + key.length);
+  copyBytes(value, row, copyBytes(key, row, at));
   return row;
 }
 

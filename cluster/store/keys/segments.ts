@@ -1,5 +1,8 @@
 // Computes where the keys of an interval are in the key tree (key-tree.ts).
 
+import { Buffer } from 'node:buffer';
+import { copyBytes } from '../../bytes.ts';
+
 /**
  * Length of a segment. LMDB accepts longer keys, but its branch pages contain whole keys: this length gives a fan-out
  * of at least four, and about 1,600 segments for a key of 1.5 MiB.
@@ -25,9 +28,8 @@ const zero = new Uint8Array(1);
 
 export function rowKey({ tag }: Directory, segment: Uint8Array, suffix?: Uint8Array): Buffer {
   const row = Buffer.allocUnsafe(tag.length + segment.length + (suffix?.length ?? 0));
-  row.set(tag, 0);
-  row.set(segment, tag.length);
-  if (suffix !== undefined) row.set(suffix, tag.length + segment.length);
+  const end = copyBytes(segment, row, copyBytes(tag, row, 0));
+  if (suffix !== undefined) copyBytes(suffix, row, end);
   return row;
 }
 

@@ -1,6 +1,8 @@
+import { Buffer } from 'node:buffer';
 import { access, constants, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { open, type RootDatabase, type Transaction } from 'lmdb';
+import { asBuffer } from '../../bytes.ts';
 import { syncPath } from '../../disk.ts';
 import { type Index, index } from '../../numbers.ts';
 import { storeError } from '../failures.ts';
@@ -33,13 +35,13 @@ function pooled(bytes: Uint8Array, from: number, to: number): Buffer {
 
 const binary = {
   encoder: {
-    encode: (value: Buffer): Buffer => value,
+    encode: (value: Uint8Array): Uint8Array => value,
     decode: (bytes: Buffer): Buffer => pooled(bytes, 0, bytes.length),
   },
   keyEncoder: {
-    writeKey(key: Uint8Array | string, target: Buffer, start: number): number {
-      if (typeof key === 'string') for (let at = 0; at < key.length; at++) target[start + at] = key.charCodeAt(at);
-      else target.set(key, start);
+    // Not `copyBytes`: lmdb-js adds properties to its buffers, and V8 slows down a loop that sees many kinds of arrays.
+    writeKey(key: Uint8Array, target: Buffer, start: number): number {
+      target.set(key, start);
       return start + key.length;
     },
     readKey: (target: Buffer, start: number, end: number): Buffer => pooled(target, start, end),
@@ -99,7 +101,7 @@ function beginFreeList(root: LmdbRoot): void {
 }
 
 export const openLmdbTable = (root: LmdbRoot, name: string): LmdbTable =>
-  root.openDB<Buffer, Uint8Array | string>({ name, ...binary });
+  root.openDB<Uint8Array, Uint8Array>({ name, ...binary });
 
 /** The names of the tables in the file. lmdb-js stores them as C strings with a trailing zero. */
 export const tableNames = (root: LmdbRoot): string[] =>
@@ -130,7 +132,7 @@ export const openBackendTable = (root: LmdbRoot): LmdbTable => openLmdbTable(roo
 
 export function readAppliedIndex(rows: LmdbTable, options?: { readonly transaction: Transaction }): Index {
   const row = rows.get(appliedIndexKey, options);
-  return row === undefined ? index(0) : decodeAppliedIndex(row);
+  return row === undefined ? index(0) : decodeAppliedIndex(asBuffer(row));
 }
 
 /** Also records the row format and the sums of all other tables. */

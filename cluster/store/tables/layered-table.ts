@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import type { Database, Transaction } from 'lmdb';
-import { asBuffer, compareLatin1, keyFromLatin1, keyToLatin1 } from '../../bytes.ts';
+import { compareSlices, copyBytes } from '../../bytes.ts';
 import { maxTableKeyBytes, type RangeOptions, type Table } from '../../tables.ts';
 import { hashOfRow } from '../inspection/row-hash.ts';
-import { firstKey, Overlay, rowRange, type Write } from './overlay.ts';
+import { firstKey, Overlay, rowRange } from './overlay.ts';
+import type { PackedWrites, Write } from './packed-writes.ts';
 
-/** A key may be given as latin1. Keys are always read as bytes. */
-export type LmdbTable = Database<Buffer, Uint8Array | string>;
+export type LmdbTable = Database<Uint8Array, Uint8Array>;
 type Row = readonly [key: Uint8Array, value: Uint8Array];
 
 /** Called before each write; writes are only allowed inside a transaction. */
@@ -30,8 +30,9 @@ export class LayeredTable implements Table {
   /** LMDB's state before `committing` is written. Reads use it, so that they do not see the rows arrive. */
   #before: Transaction | undefined;
   #sum: number;
-  /** An upper bound of all keys ever written. */
-  #last: string | undefined;
+  /** Starts with an upper bound of all keys ever written. It is looked up by the first write. */
+  readonly #last = Buffer.alloc(maxTableKeyBytes);
+  #lastLength: number | undefined;
 
   /** `rows` is undefined until the table's first commit; `sum` is the sum of its row hashes. */
   constructor(name: string, rows: LmdbTable | undefined, sum: number, guard: WriteGuard) {
@@ -55,12 +56,13 @@ export class LayeredTable implements Table {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const write = this.#top.get(key) ?? this.#committing?.get(key);
-    return write === undefined ? this.#rows?.get(key) : (write.value ?? undefined);
+    const write = this.#top.find(key);
+    if (write !== undefined) return this.#top.writes.value(write);
+    const committing = this.#committing?.find(key);
+    return committing === undefined ? this.#rows?.get(key) : this.#committing?.writes.value(committing);
   }
 
   put(key: Uint8Array, value: Uint8Array, previous?: Uint8Array | null): void {
-    if (key.length === 0 || key.length > maxTableKeyBytes) assert.fail(`a table key of ${key.length} bytes`);
     this.#write(key, value, previous);
   }
 
@@ -72,7 +74,8 @@ export class LayeredTable implements Table {
     let rows = readRows(this.#rows, options);
     for (const overlay of [this.#committing, this.#top]) {
       const writes = overlay?.range(options) ?? [];
-      if (writes.length > 0) rows = mergeRows(writes, rows, options.reverse ? -1 : 1);
+      if (overlay !== undefined && writes.length > 0)
+        rows = mergeRows(overlay.writes, writes, rows, options.reverse ? -1 : 1);
     }
     return rows;
   }
@@ -96,10 +99,9 @@ export class LayeredTable implements Table {
   writeOut(): void {
     const rows = this.#rows;
     assert(rows !== undefined && this.#committing !== undefined);
-    for (const { key, value } of this.#committing.writes) {
-      if (value === null) void rows.remove(key);
-      else void rows.put(key, asBuffer(value));
-    }
+    this.#committing.writes.forEach((key, value) => {
+      void (value === undefined ? rows.remove(key) : rows.put(key, value));
+    });
   }
 
   /** The LMDB table; undefined before the first commit. */
@@ -127,20 +129,20 @@ export class LayeredTable implements Table {
   }
 
   #write(key: Uint8Array, value: Uint8Array | null, previous: Uint8Array | null | undefined): void {
+    if (key.length === 0 || key.length > maxTableKeyBytes) assert.fail(`a table key of ${key.length} bytes`);
     this.#guard.beforeWrite();
-    const text = keyToLatin1(key);
-    this.#last ??= this.#lastKey();
-    const isAppended = text > this.#last;
-    if (isAppended) this.#last = text;
+    this.#lastLength ??= copyBytes(this.#lastKey(), this.#last, 0);
+    const isAppended = compareSlices(key, 0, key.length, this.#last, 0, this.#lastLength) > 0;
+    if (isAppended) this.#lastLength = copyBytes(key, this.#last, 0);
     const old = isAppended || previous === null ? undefined : (previous ?? this.get(key));
     if (old !== undefined) this.#sum = (this.#sum - hashOfRow(key, old)) | 0;
     if (value !== null) this.#sum = (this.#sum + hashOfRow(key, value)) | 0;
-    this.#top.set(text, value, old !== undefined);
+    this.#top.set(key, value, old !== undefined);
   }
 
-  #lastKey(): string {
-    for (const [key] of this.range({ reverse: true })) return keyToLatin1(key);
-    return '';
+  #lastKey(): Uint8Array {
+    for (const [key] of this.range({ reverse: true })) return key;
+    return new Uint8Array(0);
   }
 }
 
@@ -156,17 +158,27 @@ export function* readRows(
 }
 
 /** Merges two sequences in the same direction; a write hides the row with the same key. */
-function* mergeRows(writes: readonly Write[], below: Iterable<Row>, direction: 1 | -1): Generator<Row> {
+function* mergeRows(
+  writes: PackedWrites,
+  sorted: readonly Write[],
+  below: Iterable<Row>,
+  direction: 1 | -1,
+): Generator<Row> {
   let next = 0;
   for (const row of below) {
     let order = -1;
-    for (; order < 0 && next < writes.length; next++) {
-      const { key, value } = writes[next] as Write;
-      order = direction * compareLatin1(key, row[0]);
+    for (; order < 0 && next < sorted.length; next++) {
+      const write = sorted[next] as Write;
+      order = direction * writes.compareToKey(write, row[0]);
       if (order > 0) break;
-      if (value !== null) yield [order === 0 ? row[0] : keyFromLatin1(key), value];
+      const value = writes.value(write);
+      if (value !== undefined) yield [order === 0 ? row[0] : writes.key(write), value];
     }
     if (order !== 0) yield row;
   }
-  for (const { key, value } of writes.slice(next)) if (value !== null) yield [keyFromLatin1(key), value];
+  for (; next < sorted.length; next++) {
+    const write = sorted[next] as Write;
+    const value = writes.value(write);
+    if (value !== undefined) yield [writes.key(write), value];
+  }
 }

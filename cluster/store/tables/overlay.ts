@@ -1,76 +1,62 @@
 // Writes to one table that are not in LMDB yet. One overlay takes new writes while the previous one is being committed.
 
-import { compareLatin1, keyToLatin1 } from '../../bytes.ts';
 import type { RangeOptions } from '../../tables.ts';
+import { PackedWrites, type Write } from './packed-writes.ts';
+import { WriteIndex } from './write-index.ts';
 
-/** Estimated overhead per write, for the memory limit: a Map slot, an object, a string header, a view. */
-const writeBytes = 160;
-
-/** The last write to a key. */
-export interface Write {
-  /** The key's bytes as a latin1 string. */
-  readonly key: string;
-  /** `null` marks a deletion. */
-  value: Uint8Array | null;
-  /** Whether the layers below contain the key. Their contents do not change while this overlay exists. */
-  readonly existsBelow: boolean;
-}
+/** Estimated memory per write besides its bytes: its entries in the indexes, and lmdb-js's objects during the commit. */
+const writeBytes = 136;
 
 export class Overlay {
-  /** One for each key, in order of arrival. */
-  readonly writes: Write[] = [];
-  readonly #index = new WriteIndex();
+  /** The last write to each key. The layers below do not change while this overlay exists. */
+  readonly writes = new PackedWrites();
+  readonly #index = new WriteIndex(this.writes);
   /** In key order. Contains the writes that had arrived by the last call of `range`. */
   readonly #sorted: Write[] = [];
-  #minKey: string | undefined;
-  #bytes = 0;
 
   get bytes(): number {
-    return this.#bytes;
+    return this.writes.bytes + this.writes.length * writeBytes;
   }
 
-  get(key: Uint8Array): Write | undefined {
-    // Records are appended, so most reads of them end here, without creating a string.
-    if (this.#minKey === undefined || compareLatin1(this.#minKey, key) > 0) return undefined;
-    return this.#index.get(keyToLatin1(key));
+  find(key: Uint8Array): Write | undefined {
+    return this.#index.find(key);
   }
 
-  /** @param existed - whether the table contained the key before this write */
-  set(key: string, value: Uint8Array | null, existed: boolean): void {
-    const write = this.#index.get(key) ?? this.#add(key, existed);
-    this.#bytes += (value?.length ?? 0) - (write.value?.length ?? 0);
-    write.value = value;
+  /**
+   * @param value - `null` marks a deletion
+   * @param existed - whether the table contained the key before this write
+   */
+  set(key: Uint8Array, value: Uint8Array | null, existed: boolean): void {
+    this.writes.setValue(this.#index.find(key) ?? this.#index.add(key, existed), value);
   }
 
   /** A new array, in the order of the range. */
   range({ from, to, reverse }: RangeOptions): Write[] {
     if (this.writes.length === 0) return [];
     this.#sort();
-    const low = from === undefined ? 0 : lowerBound(this.#sorted, keyToLatin1(from));
-    const high = to === undefined ? this.#sorted.length : lowerBound(this.#sorted, keyToLatin1(to));
+    const low = from === undefined ? 0 : this.#positionOf(from);
+    const high = to === undefined ? this.#sorted.length : this.#positionOf(to);
     const writes = this.#sorted.slice(low, high);
     return reverse ? writes.reverse() : writes;
   }
 
   /** By how many rows this overlay changes the number of rows in the range. */
   countDelta(options: RangeOptions): number {
+    const { writes } = this;
     let delta = 0;
-    for (const { value, existsBelow } of this.range(options)) delta += Number(value !== null) - Number(existsBelow);
+    for (const write of this.range(options)) delta += Number(!writes.isDeletion(write)) - Number(writes.existed(write));
     return delta;
   }
 
   /** Adds the contents of the overlay directly above. */
   absorb(newer: Overlay): void {
-    for (const { key, value, existsBelow } of newer.writes) this.set(key, value, existsBelow);
+    newer.writes.forEach((key, value, existed) => {
+      this.set(key, value ?? null, existed);
+    });
   }
 
-  #add(key: string, existsBelow: boolean): Write {
-    const write: Write = { key, value: null, existsBelow };
-    this.writes.push(write);
-    this.#index.add(write);
-    this.#bytes += key.length + writeBytes;
-    if (this.#minKey === undefined || key < this.#minKey) this.#minKey = key;
-    return write;
+  #positionOf(key: Uint8Array): number {
+    return lowerBound(this.#sorted, (write) => this.writes.compareToKey(write, key));
   }
 
   /**
@@ -78,55 +64,28 @@ export class Overlay {
    * all new keys do not move.
    */
   #sort(): void {
+    const { writes } = this;
     const sorted = this.#sorted;
-    const added = this.writes.slice(sorted.length).sort((a, b) => (a.key < b.key ? -1 : 1));
     let unmoved = sorted.length;
-    for (const write of added) sorted.push(write);
+    for (let write = unmoved; write < writes.length; write++) sorted.push(write);
+    const added = sorted.slice(unmoved).sort((a, b) => writes.compare(b, a));
     let free = sorted.length;
-    for (const write of added.reverse()) {
-      const position = lowerBound(sorted, write.key, unmoved);
+    for (const write of added) {
+      const position = lowerBound(sorted, (other) => writes.compare(other, write), unmoved);
       while (unmoved > position) sorted[--free] = sorted[--unmoved] as Write;
       sorted[--free] = write;
     }
   }
 }
 
-/** An ascending run of fewer writes is replaced by a new run when a smaller key arrives. */
-const minRunWrites = 16;
-
-/**
- * Finds writes by key. Records and the keys of a deleted range arrive in order, and appending them is cheaper than
- * hashing.
- */
-class WriteIndex {
-  readonly #run: Write[] = [];
-  readonly #others = new Map<string, Write>();
-
-  get(key: string): Write | undefined {
-    const found = this.#run.at(lowerBound(this.#run, key));
-    return found?.key === key ? found : this.#others.get(key);
-  }
-
-  add(write: Write): void {
-    const last = this.#run.at(-1);
-    if (last === undefined || last.key < write.key) {
-      this.#run.push(write);
-    } else if (this.#run.length >= minRunWrites) {
-      this.#others.set(write.key, write);
-    } else {
-      for (const earlier of this.#run.splice(0, minRunWrites, write)) this.#others.set(earlier.key, earlier);
-    }
-  }
-}
-
-/** The number of writes among the first `length` whose key is smaller. */
-function lowerBound(sorted: readonly Write[], key: string, length = sorted.length): number {
-  if (length === 0 || (sorted[length - 1] as Write).key < key) return length;
+/** The number of writes among the first `length` of `sorted` for which `compare` is negative. */
+function lowerBound(sorted: readonly Write[], compare: (write: Write) => number, length = sorted.length): number {
+  if (length === 0 || compare(sorted[length - 1] as Write) < 0) return length;
   let low = 0;
   let high = length;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if ((sorted[middle] as Write).key < key) low = middle + 1;
+    if (compare(sorted[middle] as Write) < 0) low = middle + 1;
     else high = middle;
   }
   return low;
