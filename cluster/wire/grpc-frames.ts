@@ -9,17 +9,21 @@ export const frameHeaderBytes = 5;
 /** Messages up to this size are copied into one buffer with their header: one write costs less than two corked ones. */
 const maxCopiedBytes = 4096;
 
+/** Writes the header of an uncompressed message at the start of `frame`. Returns the offset of the message. */
+export function writeFrameHeader(frame: Buffer, messageBytes: number): number {
+  frame[0] = 0;
+  return frame.writeUInt32BE(messageBytes, 1);
+}
+
 /** Writes a message; long ones are not copied. Returns the result of `write`: false means to wait for `drain`. */
 export function writeFrame(stream: Writable, message: Uint8Array): boolean {
   if (message.length <= maxCopiedBytes) {
     const frame = Buffer.allocUnsafe(frameHeaderBytes + message.length);
-    frame[0] = 0;
-    frame.writeUInt32BE(message.length, 1);
-    frame.set(message, frameHeaderBytes);
+    frame.set(message, writeFrameHeader(frame, message.length));
     return stream.write(frame);
   }
-  const header = Buffer.alloc(frameHeaderBytes);
-  header.writeUInt32BE(message.length, 1);
+  const header = Buffer.allocUnsafe(frameHeaderBytes);
+  writeFrameHeader(header, message.length);
   stream.cork();
   stream.write(header);
   const room = stream.write(message);

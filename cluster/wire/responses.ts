@@ -1,6 +1,6 @@
 // Converts between the store's results and etcd's response messages.
 
-import { Writer } from 'protobufjs/minimal.js';
+import { copyBytes } from '../bytes.ts';
 import { ClusterError } from '../errors.ts';
 import { clusterId, leaseId, memberId, noLease, type Revision, revision, term } from '../numbers.ts';
 import type {
@@ -15,7 +15,8 @@ import type {
 } from '../operations/kv.ts';
 import { bigIntToLong, bytesOrEmpty, int64ToBigInt, int64ToNumber } from './fields.ts';
 import { etcdserverpb, mvccpb } from './generated/messages.js';
-import { frameHeaderBytes } from './grpc-frames.ts';
+import { frameHeaderBytes, writeFrameHeader } from './grpc-frames.ts';
+import { encodeWithSharedWriter } from './shared-writer.ts';
 
 export type Header = etcdserverpb.ResponseHeader.$Properties;
 
@@ -147,22 +148,23 @@ export const headerOf = (message: etcdserverpb.ResponseHeader.$Properties | null
   term: term(int64ToNumber(message?.raftTerm)),
 });
 
-// Encodes each event only once for all watchers, and appends it to the rest of each message. This equals encoding the
-// whole message, because `events` is the last field of WatchResponse.
+// Events are encoded apart from the rest of a WatchResponse, so that watchers can share them. Appending them to the rest
+// equals encoding the whole message, because `events` is its last field.
 
-/** Field 11, a message. */
-const eventsTag = (11 << 3) | 2;
-
-export const encodeEvent = (event: mvccpb.Event.$Properties): Uint8Array => mvccpb.Event.encode(event).finish();
+/** Encodes the field `events` of a WatchResponse. */
+export const encodeEvents = (events: mvccpb.Event.$Properties[]): Uint8Array =>
+  encodeWithSharedWriter(etcdserverpb.WatchResponse, { events });
 
 /**
  * Encodes a WatchResponse with its frame header.
  * @param head - all fields but `events`
+ * @param events - results of `encodeEvents`
  */
 export function watchFrame(head: etcdserverpb.WatchResponse.$Properties, events: readonly Uint8Array[]): Buffer {
-  const writer = etcdserverpb.WatchResponse.encode(head, Writer.create().bool(false).fixed32(0));
-  for (const event of events) writer.uint32(eventsTag).bytes(event);
-  const frame = writer.finish(true) as Buffer;
-  frame.writeUInt32BE(frame.length - frameHeaderBytes, 1);
+  const parts = [encodeWithSharedWriter(etcdserverpb.WatchResponse, head), ...events];
+  const length = parts.reduce((sum, part) => sum + part.length, 0);
+  const frame = Buffer.allocUnsafe(frameHeaderBytes + length);
+  let at = writeFrameHeader(frame, length);
+  for (const part of parts) at = copyBytes(part, frame, at);
   return frame;
 }

@@ -3,23 +3,24 @@ import { ClusterError, grpcCodes, hasCode, toGrpcStatus } from '../../errors.ts'
 import { type Revision, revision } from '../../numbers.ts';
 import { type KeyValue, rangeOperation } from '../../operations/kv.ts';
 import type { Event, WatchMessage } from '../../watch/index.ts';
-import type { etcdserverpb } from '../../wire/generated/messages.js';
-import { encodeEvent, eventMessage, watchFrame } from '../../wire/responses.ts';
+import type { etcdserverpb, mvccpb } from '../../wire/generated/messages.js';
+import { encodeEvents, eventMessage, watchFrame } from '../../wire/responses.ts';
 import type { ResponseWriter } from '../context.ts';
 import type { RequestRunner } from './request-runner.ts';
 
 type Message = etcdserverpb.WatchResponse.$Properties;
 type Events = Extract<WatchMessage, { kind: 'events' }>;
 
-interface Told extends Events {
+interface Told {
+  readonly answer: Events;
+  readonly encodedEvents: Uint8Array;
   readonly frame: Buffer;
 }
 
 /** The watch ID in a response that refuses a watch, or that concerns all watches of a stream. */
 const noId = -1;
-/** Upper bounds for the size of a message without its events, and of an event's header. */
+/** An upper bound for the size of a message without its events. */
 const messageBytes = 100;
-const eventHeadBytes = 6;
 
 const idOf = (id: bigint): number | Long => {
   const short = Number(id);
@@ -30,11 +31,9 @@ const idOf = (id: bigint): number | Long => {
 export class WatchResponseEncoder {
   readonly #runner: RequestRunner;
   readonly #maxBytes: number;
-  /** Encoded events without previous values, which are the same for all watchers. */
-  readonly #encoded = new WeakMap<Event, Uint8Array>();
   /**
-   * The last message that was encoded. Most streams have one watcher with the same ID, so the next watcher often gets
-   * exactly the same bytes.
+   * The last message that was encoded. The next watcher often gets the same events, and even exactly the same bytes,
+   * because most streams have one watcher with the same ID.
    */
   #last: Told | undefined;
 
@@ -71,29 +70,34 @@ export class WatchResponseEncoder {
   #tellEvents(answer: Events, replies: ResponseWriter<Message>): Promise<unknown> | undefined {
     const { watcher, events, revision: at } = answer;
     this.#runner.state.metrics.events += events.length;
-    if (!watcher.fragments && this.#last !== undefined && areAlike(answer, this.#last))
-      return replies.sendFrame(this.#last.frame);
-    const head = { header: this.#runner.header(at), watchId: idOf(watcher.id) };
-    const encoded = events.map((event) => this.#event(event, watcher.previous));
-    if (!watcher.fragments) {
-      const frame = watchFrame(head, encoded);
-      this.#last = { frame, ...answer };
-      return replies.sendFrame(frame);
-    }
-    const parts = fragments(encoded, this.#maxBytes);
-    const frames = parts.map((part, n) => watchFrame({ fragment: n < parts.length - 1, ...head }, part));
-    return sendAll(frames, replies);
+    const alike = this.#last !== undefined && haveSameEvents(answer, this.#last.answer) ? this.#last : undefined;
+    const encodedEvents = alike?.encodedEvents ?? this.#encode(events, watcher.previous);
+    if (watcher.fragments && messageBytes + encodedEvents.length > this.#maxBytes)
+      return sendAll(this.#fragments(answer), replies);
+    if (alike?.answer.revision === at && alike.answer.watcher.id === watcher.id) return replies.sendFrame(alike.frame);
+    const frame = watchFrame(this.#head(answer), [encodedEvents]);
+    this.#last = { answer, encodedEvents, frame };
+    return replies.sendFrame(frame);
   }
 
-  #event(event: Event, withPrevious: boolean): Uint8Array {
-    const { revision: at, change } = event;
+  #fragments(answer: Events): Buffer[] {
+    const head = this.#head(answer);
+    const encoded = answer.events.map((event) => this.#encode([event], answer.watcher.previous));
+    const parts = fragments(encoded, this.#maxBytes);
+    return parts.map((part, n) => watchFrame({ fragment: n < parts.length - 1, ...head }, part));
+  }
+
+  #head({ watcher, revision: at }: Events): Message {
+    return { header: this.#runner.header(at), watchId: idOf(watcher.id) };
+  }
+
+  #encode(events: readonly Event[], withPrevious: boolean): Uint8Array {
+    return encodeEvents(events.map((event) => this.#event(event, withPrevious)));
+  }
+
+  #event({ revision: at, change }: Event, withPrevious: boolean): mvccpb.Event.$Properties {
     const isFirst = !change.tombstone && change.create === at;
-    if (withPrevious && !isFirst) return encodeEvent(eventMessage(change, at, this.#before(change.key, at)));
-    const known = this.#encoded.get(event);
-    if (known !== undefined) return known;
-    const encoded = encodeEvent(eventMessage(change, at, undefined));
-    this.#encoded.set(event, encoded);
-    return encoded;
+    return eventMessage(change, at, withPrevious && !isFirst ? this.#before(change.key, at) : undefined);
   }
 
   /** The key's previous value, as of the revision before `at`. Undefined if that revision is compacted. */
@@ -107,9 +111,7 @@ export class WatchResponseEncoder {
   }
 }
 
-const areAlike = (a: Events, b: Events): boolean =>
-  a.revision === b.revision &&
-  a.watcher.id === b.watcher.id &&
+const haveSameEvents = (a: Events, b: Events): boolean =>
   a.watcher.previous === b.watcher.previous &&
   a.events.length === b.events.length &&
   a.events.every((event, n) => event === b.events[n]);
@@ -119,14 +121,13 @@ function fragments(events: readonly Uint8Array[], maxBytes: number): Uint8Array[
   const parts: Uint8Array[][] = [[]];
   let bytes = messageBytes;
   for (const event of events) {
-    const more = eventHeadBytes + event.length;
     const part = parts.at(-1);
-    if (part === undefined || (part.length > 0 && bytes + more > maxBytes)) {
+    if (part === undefined || (part.length > 0 && bytes + event.length > maxBytes)) {
       parts.push([event]);
-      bytes = messageBytes + more;
+      bytes = messageBytes + event.length;
     } else {
       part.push(event);
-      bytes += more;
+      bytes += event.length;
     }
   }
   return parts;
