@@ -22,7 +22,6 @@ function named<Name>(names: readonly Name[], number: number | null | undefined, 
 /** @throws {@link ClusterError} `invalid-sort-option` */
 export const rangeFromProto = (message: etcdserverpb.RangeRequest.$Properties): Range => ({
   kind: 'range',
-  ...keyRangeOf(message),
   limit: int64ToNumber(message.limit),
   revision: revisionOf(message.revision),
   order: named(orders, message.sortOrder, 'sort_order'),
@@ -34,6 +33,8 @@ export const rangeFromProto = (message: etcdserverpb.RangeRequest.$Properties): 
   maxModRevision: revisionOf(message.maxModRevision),
   minCreateRevision: revisionOf(message.minCreateRevision),
   maxCreateRevision: revisionOf(message.maxCreateRevision),
+  // Last, because V8 adds each property after a spread with a slow call.
+  ...keyRangeOf(message),
 });
 
 export const rangeToProto = (range: Range): etcdserverpb.RangeRequest.$Properties => ({
