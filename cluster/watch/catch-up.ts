@@ -36,6 +36,12 @@ const nearSlices = 10;
  */
 const maxPaidSlice: CatchUpBatchLimits = { maxChanges: 10_000, maxBytes: 1 << 20 };
 
+/**
+ * Serving a request takes a member much longer than sending an event. So a write pays for this much work in addition to
+ * its changes, and a watcher gets a similar share of the time beside single puts as beside large transactions.
+ */
+const workPerRequest = 3;
+
 /** A part of the history that was read. */
 interface Slice {
   /** The last revision in it. */
@@ -60,6 +66,8 @@ export class UnsyncedWatchers {
   readonly #debt: WriteDebt;
   #due = false;
   #nearFirst = true;
+  /** How many events the last slice produced for each unit of work; at least 1. */
+  #fanOut = 1;
 
   constructor(options: CatchUpOptions) {
     this.#options = options;
@@ -89,9 +97,12 @@ export class UnsyncedWatchers {
     });
   }
 
-  /** Call with the work of each applied write, so that catching up keeps pace with writes (see `WriteDebt`). */
+  /**
+   * Call with the work of each applied write, so that catching up keeps pace with writes (see `WriteDebt`). The charge
+   * for the request is shared among the watchers that get each change, so that many of them do not starve the writers.
+   */
   charge(work: number): void {
-    if (this.#index.size > 0) this.#debt.charge(work);
+    if (this.#index.size > 0) this.#debt.charge(work + workPerRequest / this.#fanOut);
   }
 
   #step(): void {
@@ -148,7 +159,9 @@ export class UnsyncedWatchers {
     const latest: number = this.#options.history.revision;
     const start = revision(readers.reduce((first, { next }) => Math.min(first, next), latest));
     const { end, work } = this.#collect(start, new Set(readers), limits);
-    for (const watcher of readers) if (watcher.next <= end) this.#deliver(watcher, end);
+    let events = 0;
+    for (const watcher of readers) if (watcher.next <= end) events += this.#deliver(watcher, end);
+    this.#fanOut = Math.max(1, events / work);
     return work;
   }
 
@@ -170,17 +183,17 @@ export class UnsyncedWatchers {
     return { end: history.revision, work: Math.max(1, work) };
   }
 
-  #deliver(watcher: Watcher, end: Revision): void {
+  /** Returns the number of events that the watcher had collected. */
+  #deliver(watcher: Watcher, end: Revision): number {
     const events = watcher.take();
     const [first] = events;
-    if (first !== undefined && !watcher.stream.offer(watcher, events, end)) {
-      watcher.next = first.revision;
-      return;
+    const isRefused = first !== undefined && !watcher.stream.offer(watcher, events, end);
+    watcher.next = isRefused ? first.revision : revision(end + 1);
+    if (!isRefused && end >= this.#options.history.revision) {
+      this.#index.delete(watcher);
+      this.#options.onSynced(watcher);
     }
-    watcher.next = revision(end + 1);
-    if (end < this.#options.history.revision) return;
-    this.#index.delete(watcher);
-    this.#options.onSynced(watcher);
+    return events.length;
   }
 }
 

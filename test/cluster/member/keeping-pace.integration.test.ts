@@ -19,10 +19,13 @@ const putHundred = (n: number, value = 'v'): Action =>
     times(100, (at) => put(`k/${n}/${at}`, value)),
   );
 
+const singlePuts = (): Action[] => times(1000, (n) => put(`k/${n}`, 'v'));
+const transactions = (): Action[] => times(10, (n) => putHundred(n));
+
 /** The writes of one round, which make 1,000 changes. */
 const loads: Readonly<Record<string, () => Action[]>> = {
-  'single puts': () => times(1000, (n) => put(`k/${n}`, 'v')),
-  transactions: () => times(10, (n) => putHundred(n)),
+  'single puts': singlePuts,
+  transactions,
   'puts and deletions': () => [...times(5, (n) => putHundred(n)), del('k/', 'k0')],
 };
 
@@ -94,12 +97,35 @@ test('a watch that is slightly behind does not wait for one that is far behind',
   const cluster = await startBusyReplicas(t, 1);
   const { state } = cluster.leader.replica;
   const load = (): Action[] => times(500, (n) => put(`k/${n}`, 'v'));
-  for (let round = 0; round < 10; round++) await write(cluster, load());
+  for (let round = 0; round < 20; round++) await write(cluster, load());
   const [far, near] = [watch(cluster, 1), watch(cluster, state.keys.revision - 200)];
   await write(cluster, load());
   t.is(near.at(-1), state.keys.revision);
-  t.true(far.length >= 1500 && far.length < 2000, `${far.length} events`);
+  t.true(far.length >= 6000 && far.length < 6500, `${far.length} events`);
 });
+
+const paysFor = test.macro(async (t, watchers: number, load: () => Action[], expected: number) => {
+  const cluster = await startBusyReplicas(t, 1);
+  const putTen = txn(
+    [],
+    times(10, (n) => put(`k/${n}`, 'v')),
+  );
+  await write(
+    cluster,
+    times(1500, () => putTen),
+    3 * roundMs,
+  );
+  const [revisions = []] = times(watchers, () => watch(cluster, 1));
+  await cluster.pass(2 * roundMs);
+  const before = revisions.length;
+  await write(cluster, load());
+  const read = revisions.length - before;
+  t.true(read >= expected && read <= expected + 400, `${read} events`);
+});
+
+test('a single put pays for twelve changes of a watch that is behind', paysFor, 1, singlePuts, 12_000);
+test('a put in a large transaction pays for three', paysFor, 1, transactions, 3000);
+test('a single put pays for only three when each change goes to many watchers', paysFor, 100, singlePuts, 3000);
 
 test('deleting many keys is not followed by a long payment', async (t) => {
   const cluster = await startBusyReplicas(t, 1);
