@@ -305,7 +305,9 @@ export class Driver {
     const { slowApplyMs, tickMs } = this.#options;
     this.#backlog.applied(entry, tookMs);
     if (tookMs > slowApplyMs) onSlowApply(entry, tookMs);
-    if (tookMs > tickMs) raft.reportSlowEntry(Math.floor(tookMs / tickMs));
+    if (tookMs <= tickMs) return;
+    raft.reportSlowEntry(Math.floor(tookMs / tickMs));
+    this.#commits.postponeAfterSlowEntry(tookMs);
   }
 
   #send(messages: readonly Message[]): void {

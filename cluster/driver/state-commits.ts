@@ -1,3 +1,4 @@
+import type { Clock } from '../clock.ts';
 import { maxHeldLogBytes } from '../log/limits.ts';
 import type { Log } from '../log/log.ts';
 import type { Logger } from '../logger.ts';
@@ -8,6 +9,7 @@ import type { StateMachine } from './machine.ts';
 import type { SnapshotFiles } from './snapshots.ts';
 
 interface StateCommitParts {
+  readonly clock: Pick<Clock, 'now'>;
   readonly machine: StateMachine;
   readonly log: Log;
   readonly logger: Logger;
@@ -26,13 +28,22 @@ export interface LogCompactionOptions {
   readonly maxLogBytes: number;
 }
 
+interface StateCommitOptions extends LogCompactionOptions {
+  /** Applying pauses while more uncommitted changes than this are waiting. */
+  readonly pauseApplyBytes: number;
+}
+
+/** The longest time for which a slow entry postpones a commit. */
+const maxPostponeMs = 1000;
+
 /** Commits applied changes to disk, one batch at a time, and compacts the log up to the durable index. */
 export class StateCommitter {
   readonly #parts: StateCommitParts;
-  readonly #options: LogCompactionOptions;
+  readonly #options: StateCommitOptions;
   #underWay: Promise<void> | undefined;
+  #postponedUntil: number | undefined;
 
-  constructor(parts: StateCommitParts, options: LogCompactionOptions) {
+  constructor(parts: StateCommitParts, options: StateCommitOptions) {
     this.#parts = parts;
     this.#options = options;
   }
@@ -42,9 +53,26 @@ export class StateCommitter {
     await this.#underWay;
   }
 
+  /**
+   * Postpones the next commit for as long as an entry has blocked this member. Passing that entry's rows to LMDB blocks
+   * the member again, so the requests that have queued up are served first. They need the other members, which apply
+   * the same entry at about the same time. A commit is postponed only once, and never while applying waits for it.
+   */
+  postponeAfterSlowEntry(tookMs: number): void {
+    this.#postponedUntil ??= this.#parts.clock.now() + Math.min(tookMs, maxPostponeMs);
+  }
+
+  get #isPostponed(): boolean {
+    const { clock, machine } = this.#parts;
+    if (this.#postponedUntil === undefined) return false;
+    return clock.now() < this.#postponedUntil && machine.pendingBytes <= this.#options.pauseApplyBytes;
+  }
+
   start(): void {
     const { machine, onFailure } = this.#parts;
-    if (this.#underWay !== undefined || machine.pendingBytes === 0) return;
+    if (this.#underWay !== undefined || this.#isPostponed) return;
+    this.#postponedUntil = undefined;
+    if (machine.pendingBytes === 0) return;
     this.#underWay = machine
       .commit()
       .then(() => this.#trimLog())

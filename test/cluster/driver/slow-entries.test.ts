@@ -38,6 +38,29 @@ test('a leader that never finishes a slow entry is replaced', async (t) => {
   t.true(cluster.followers.some(({ replica }) => replica.leadership.role === 'leader'));
 });
 
+test('writes that have waited for a slow entry are served before its rows are committed', async (t) => {
+  const cluster = await startReplicas(t, 3);
+  const { consensus, state } = cluster.leader.replica;
+  const before = state.appliedIndex;
+  applySlowly(cluster, 500, 600);
+  await cluster.pass(550);
+  const durableAtResponse = consensus.propose(put('next', 'v'), undefined).then(() => state.durableIndex);
+  await cluster.pass(1000);
+  t.true((await durableAtResponse) <= before);
+  t.is(state.durableIndex, state.appliedIndex);
+});
+
+test('a series of slow entries postpones a commit only once', async (t) => {
+  const cluster = await startReplicas(t, 1);
+  const { state } = cluster.leader.replica;
+  const before = state.appliedIndex;
+  for (let n = 0; n < 4; n++) {
+    applySlowly(cluster, 300, 300);
+    await cluster.pass(350);
+  }
+  t.true(state.durableIndex > before);
+});
+
 test('a member that is stopped between two slices still applies the entries that it has taken', async (t) => {
   const cluster = await startReplicas(t, 1);
   const { replica, clock } = cluster.leader;
