@@ -6,8 +6,8 @@ import protobuf from 'protobufjs/light.js';
 import { descriptors } from './generated/descriptors.js';
 
 const { Enum, Root, Type } = protobuf;
-const root = Root.fromJSON(descriptors);
-root.resolveAll();
+/** Built by the first request, because members preload this file even if they never get one. */
+let root: protobuf.Namespace | undefined;
 
 /**
  * Returns the message types of a method by its gRPC path, such as `/etcdserverpb.KV/Range`.
@@ -15,6 +15,7 @@ root.resolveAll();
  */
 export function methodMessageTypes(path: string) {
   const [, serviceName = '', name = ''] = path.split('/');
+  root ??= Root.fromJSON(descriptors).resolveAll();
   const service = root.lookupService(serviceName);
   const { requestType = '', responseType = '' } = service.methods[name] ?? {};
   return { request: service.lookupType(requestType), response: service.lookupType(responseType) };

@@ -1,4 +1,6 @@
-import { type Metric, Registry } from 'prom-client';
+import type { Metric } from 'prom-client';
+// The package's entry point also loads its collectors and OpenTelemetry, which blocks a member for 10 ms.
+import Registry from 'prom-client/lib/registry.js';
 import type { Histogram } from '../../metrics.ts';
 import type { ApiState } from '../state.ts';
 import { callSeries, networkSeries } from './network-series.ts';
