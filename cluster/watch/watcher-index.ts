@@ -43,7 +43,8 @@ export class WatcherIndex implements Iterable<Watcher> {
 
   /** Calls `each` for every watcher of the key. The index must not change meanwhile. */
   visit(key: string, each: (watcher: Watcher) => void): void {
-    const there = this.#byKey.get(key);
+    // V8 interns the key even for a lookup in an empty Map, which takes longer than the rest of this function.
+    const there = this.#byKey.size === 0 ? undefined : this.#byKey.get(key);
     if (there instanceof Set) for (const watcher of there) each(watcher);
     else if (there !== undefined) each(there);
     this.#ranges.visit(key, each);
