@@ -37,10 +37,10 @@ const nearSlices = 10;
 const maxPaidSlice: CatchUpBatchLimits = { maxChanges: 10_000, maxBytes: 1 << 20 };
 
 /**
- * Serving a request takes a member much longer than sending an event. So a write pays for this much work in addition to
- * its changes, and a watcher gets a similar share of the time beside single puts as beside large transactions.
+ * Serving a put takes a member about as long as reading and sending 30 events. So a write pays for this much work in
+ * addition to its changes, and a watcher that is behind gets at most about half of the time beside single puts.
  */
-const workPerRequest = 3;
+const workPerRequest = 7;
 
 /** A part of the history that was read. */
 interface Slice {

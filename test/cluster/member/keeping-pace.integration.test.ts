@@ -97,11 +97,11 @@ test('a watch that is slightly behind does not wait for one that is far behind',
   const cluster = await startBusyReplicas(t, 1);
   const { state } = cluster.leader.replica;
   const load = (): Action[] => times(500, (n) => put(`k/${n}`, 'v'));
-  for (let round = 0; round < 20; round++) await write(cluster, load());
+  for (let round = 0; round < 30; round++) await write(cluster, load());
   const [far, near] = [watch(cluster, 1), watch(cluster, state.keys.revision - 200)];
   await write(cluster, load());
   t.is(near.at(-1), state.keys.revision);
-  t.true(far.length >= 6000 && far.length < 6500, `${far.length} events`);
+  t.true(far.length >= 12_000 && far.length < 12_500, `${far.length} events`);
 });
 
 const paysFor = test.macro(async (t, watchers: number, load: () => Action[], expected: number) => {
@@ -112,7 +112,7 @@ const paysFor = test.macro(async (t, watchers: number, load: () => Action[], exp
   );
   await write(
     cluster,
-    times(1500, () => putTen),
+    times(3000, () => putTen),
     3 * roundMs,
   );
   const [revisions = []] = times(watchers, () => watch(cluster, 1));
@@ -120,10 +120,10 @@ const paysFor = test.macro(async (t, watchers: number, load: () => Action[], exp
   const before = revisions.length;
   await write(cluster, load());
   const read = revisions.length - before;
-  t.true(read >= expected && read <= expected + 400, `${read} events`);
+  t.true(read >= expected && read <= expected + 500, `${read} events`);
 });
 
-test('a single put pays for twelve changes of a watch that is behind', paysFor, 1, singlePuts, 12_000);
+test('a single put pays for 24 changes of a watch that is behind', paysFor, 1, singlePuts, 24_000);
 test('a put in a large transaction pays for three', paysFor, 1, transactions, 3000);
 test('a single put pays for only three when each change goes to many watchers', paysFor, 100, singlePuts, 3000);
 
