@@ -1,3 +1,5 @@
+// Needs its own process: it checks which modules are loaded.
+
 import { createRequire } from 'node:module';
 import test from 'ava';
 import { preloadLazyModules } from '../../../cluster/member/late-code.ts';
