@@ -34,11 +34,11 @@ test('the written sequences for servers have only steps that are possible there'
 });
 
 test('a failing sequence shrinks to the steps that matter', async (t) => {
-  const hasNoBug = (sequence: Sequence): boolean => !/restore.*add-member/.test(namesIn(sequence).join(' '));
+  const hasNoBug = (sequence: Sequence): boolean => !/restore.*save/.test(namesIn(sequence).join(' '));
   // On the last release, these steps would need an upgrade before them.
   const arbitrary = new SequenceArbitrary({ engine: 'etcd', site: 'servers', length: 12, upgrades: false });
   const { counterexample } = await checkProperty(fc.property(arbitrary, hasNoBug), { seed: 1 });
-  t.deepEqual(counterexample?.map(namesIn), [['restore', 'add-member']]);
+  t.deepEqual(counterexample?.map(namesIn), [['restore', 'save']]);
 });
 
 test('a sequence with an unknown or impossible step is refused', (t) => {

@@ -523,17 +523,17 @@ const rowsByOption: Readonly<Record<string, readonly Row[]>> = {
       cluster: { engine: 'etcd', settings: { 'quota-backend-bytes': 8e9 } },
       upkeep: { onHosts: true },
     }),
-    plans(`--strict-reconfig-check ${filesOnly} --heartbeat-interval 150 --log-level=warn --memory-max 4G`, {
+    plans(`--enable-pprof ${filesOnly} --engine etcd --heartbeat-interval 150 --log-level=warn --memory-max 4G`, {
       cluster: {
-        settings: { 'strict-reconfig-check': true, 'heartbeat-interval': 150, 'log-level': 'warn' },
+        settings: { 'enable-pprof': true, 'heartbeat-interval': 150, 'log-level': 'warn' },
         systemd: { Service: { MemoryMax: '4G' } },
       },
     }),
     plans('192.0.2.1 --set certDays=9 192.0.2.2 --files-only 192.0.2.3', {
       members: threeHosts.split(' ').map((each) => ({ host: each })),
     }),
-    plans(`--strict-reconfig-check false ${filesOnly} --initial-cluster-token shop`, {
-      cluster: { name: 'shop', settings: { 'strict-reconfig-check': false } },
+    plans(`--enable-pprof false ${filesOnly} --engine etcd --initial-cluster-token shop`, {
+      cluster: { name: 'shop', settings: { 'enable-pprof': false } },
     }),
     plans(`${filesOnly} --name=shop --log-level warn`, {
       cluster: { name: 'shop', settings: { 'log-level': 'warn' } },

@@ -30,9 +30,11 @@ async function readBase(file: string): Promise<Plan> {
     return openPlanText(text, file).plan;
   } catch (cause) {
     if (!(cause instanceof WizardError)) throw cause;
-    throw new WizardError(cause.code, `the edit can't be reviewed, because its base, ${file}, is not a valid plan`, {
+    const isEmpty = text.trim() === '';
+    const fault = isEmpty ? 'is empty' : 'is not a valid plan';
+    throw new WizardError(cause.code, `the edit can't be reviewed, because its base, ${file}, ${fault}`, {
       cause,
-      findings: text.trim() === '' ? [] : cause.findings,
+      findings: isEmpty ? [] : cause.findings,
       hint: 'give --base the last valid plan; a first plan has no base, and is checked by quorate plan --offline',
     });
   }
