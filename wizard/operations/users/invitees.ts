@@ -195,7 +195,7 @@ function checkAnotherDevice(
   if (planned === undefined && !hasOtherOwner)
     throw invalidAnswerError(
       `${name} is not in the plan yet, and needs a role`,
-      `add --read PREFIX or --readwrite PREFIX, which creates one, or --role ROLE; ${command('role list')} shows the roles`,
+      `add --role ROLE; ${command('role list')} shows the roles, and ${command('role add')} creates one`,
     );
   if (until !== undefined || (isPermanent === true && planned?.until !== undefined))
     throw invalidAnswerError(
