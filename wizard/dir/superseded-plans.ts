@@ -68,6 +68,14 @@ export async function isFromNewCommit(dirState: DirState, dir: string, text: str
   return commit !== undefined && !earlierCommits.includes(commit) && plans.every((entry) => entry.commit !== commit);
 }
 
+/** Whether the plan file in `dir`, which has this text, is that of the last applied commit, or of a descendant. */
+export async function followsLastCommit(dirState: DirState, dir: string, text: string): Promise<boolean> {
+  const last = (await readLog(dirState)).plans.at(-1)?.commit;
+  if (last === undefined) return false;
+  const { commit, earlier } = await findPlanOrigin(dir, text);
+  return commit !== undefined && [commit, ...earlier].includes(last);
+}
+
 /** Until access was written to a store, none can have been withdrawn. */
 const hasAccessHistory = async (dir: string): Promise<boolean> =>
   ((await ignoreMissing(stat(join(dir, historyFile))))?.size ?? 0) > 0;

@@ -345,6 +345,43 @@ test('a pull updates an outdated plan, and gives no revoked role back', async (t
   t.regex((await runHere(['plan', '--dir', bob])).stderr, /the plan is outdated.*hint: .*quorate pull --identity/s);
 });
 
+requires('git').test('a pull keeps the edits of a commit that no job has applied yet', async (t) => {
+  const { ann, bob, runOk, pull, read, edit, rolesIn } = await withUsers(t);
+  const git = (dir: string, line: string) =>
+    execFileSync('git', ['-c', 'user.name=A', '-c', 'user.email=a@example.org', ...line.split(' ')], { cwd: dir });
+  const commitEdit = (from: string, to: string): void => {
+    edit(ann, from, to);
+    git(ann, 'commit -qm Edit quorate.yaml');
+  };
+  const checkOutAndPull = (): Promise<string> => {
+    for (const line of [`fetch -q ${ann}`, 'reset -q --hard FETCH_HEAD']) git(bob, line);
+    return pull(bob, ann);
+  };
+  for (const dir of [ann, bob]) git(dir, 'init -q');
+  git(ann, 'add quorate.yaml');
+
+  // Bob's DIR misses each first edit, and the second waits for its job.
+  const rows = [
+    ['kim, roles: [app]', 'kim, roles: [app, root]', 'kim, roles: [app]'],
+    ['2099', '2098', '2097'],
+  ] as const;
+  for (const [recorded, applied, waiting] of rows) {
+    commitEdit(recorded, applied);
+    await runOk('apply --yes', ann);
+    commitEdit(applied, waiting);
+    t.notRegex(await checkOutAndPull(), /warning/, waiting);
+    t.is(read(bob), read(ann), waiting);
+    await runOk('apply --yes', ann);
+    await checkOutAndPull();
+  }
+
+  commitEdit('2097', '2096');
+  await runOk('user revoke kim app --yes', ann);
+  await checkOutAndPull();
+  t.deepEqual(rolesIn(bob), { eve: ['app'], kim: [] });
+  t.regex(read(bob), /2096/);
+});
+
 test('a pull replaces an earlier plan, and one that only names the hosts', async (t) => {
   const { ann, runOk, pull, read, write, edit } = await withUsers(t);
   const earlier = read(ann);

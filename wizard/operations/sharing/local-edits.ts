@@ -5,7 +5,7 @@ import { PkiError } from '#pki';
 import { readRecord } from '../../dir/applied-plan.ts';
 import { type DirState, textOf } from '../../dir/dir-state.ts';
 import { type LoggedEdit, readLaterEdits } from '../../dir/revisions.ts';
-import { countReplacements, findSupersession, isFromNewCommit } from '../../dir/superseded-plans.ts';
+import { countReplacements, findSupersession, followsLastCommit, isFromNewCommit } from '../../dir/superseded-plans.ts';
 import { isMapping } from '../../plan/differences.ts';
 import { mergeEdits } from '../../plan/merge.ts';
 import { revisionOf, withRevision } from '../../plan/revision.ts';
@@ -67,19 +67,23 @@ function isPlanOfCluster(applied: string, written: string, recorded: string | un
  * The local edits are the differences between the file and DIR's record. With git, the file may also have edits that a
  * job has applied since, and that a command has then withdrawn. A plain merge would give that access back, so the edits
  * of commands are first repeated in both.
+ *
+ * A commit that follows the last applied one has all applied edits by hand, however old DIR's record is. So wherever it
+ * differs from the applied plan, it has a local edit, even if that restores the value in DIR's record.
  * @param pulled - The copy that DIR continues from. It may be DIR itself.
  */
 export async function mergeLocalEdits(own: DirState, pulled: DirState): Promise<MergedPlan | undefined> {
   const [{ text: applied }, { text: recorded }] = [await readRecord(pulled), await readRecord(own)];
   const written = await ifIntact(textOf(own.planFile));
   if (applied === undefined || written === undefined) return undefined;
-  if (written === recorded || written === applied) return { text: applied };
+  const isLaterCommit = await followsLastCommit(pulled, own.dir, written);
+  const base = isLaterCommit ? applied : (recorded ?? applied);
+  if (written === base || written === applied) return { text: applied };
   if (!isMapping(readYamlValue(written)))
     return applied === recorded ? { text: written } : { text: applied, loss: 'it is not valid YAML' };
   if (!isPlanOfCluster(applied, written, recorded)) return undefined;
-  if (await isEarlierVersion(own, pulled, written)) return { text: applied };
+  if (!isLaterCommit && (await isEarlierVersion(own, pulled, written))) return { text: applied };
 
-  const base = recorded ?? applied;
   const [ofFile, ofBase] = [
     await readLaterEdits(pulled, revisionOf(written), revisionOf(applied)),
     await readLaterEdits(pulled, revisionOf(base), revisionOf(applied)),
