@@ -12,7 +12,7 @@ import { maxCrlBytes, pkiFolder } from '../dir/layout.ts';
 import { listCaFolders } from '../dir/rotation-stage.ts';
 import type { Session } from '../dir/session.ts';
 import type { Plan } from '../plan/plan.ts';
-import { usersOf } from '../plan/plan.ts';
+import { findUser } from '../plan/plan.ts';
 import { WizardError } from '../util/errors/errors.ts';
 import { command } from '../util/errors/hints.ts';
 import { pluralize, quoteIfNeeded } from '../util/format.ts';
@@ -51,7 +51,7 @@ function profileOf(plan: Plan | undefined, { commonName, extendedUsages, names }
   const allows = (usage: 'serverAuth' | 'clientAuth'): boolean =>
     extendedUsages.length === 0 || extendedUsages.includes(usage);
   if (!allows('clientAuth')) return 'server';
-  if (plan === undefined || usersOf(plan).some(({ name }) => name === commonName)) return 'client';
+  if (plan === undefined || findUser(plan, commonName) !== undefined) return 'client';
   const namesMember = plan.members.some(({ host }) => names.some(({ value }) => value === host));
   return allows('serverAuth') && namesMember ? 'server' : 'client';
 }

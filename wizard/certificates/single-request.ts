@@ -9,7 +9,7 @@ import {
   resolveProfile,
 } from '#pki';
 import { implicitAltNames, memberAltNames } from '../artifacts/members.ts';
-import { hasCluster, type Plan, usersOf } from '../plan/plan.ts';
+import { findUser, hasCluster, type Plan } from '../plan/plan.ts';
 import { findProfile, profileNames } from '../plan/profiles.ts';
 import { isLongLivedProfile, type PlannedValidity, untilCaExpires } from '../plan/validity.ts';
 import type { Finding } from '../util/errors/finding.ts';
@@ -94,7 +94,7 @@ function complete({ asked, plan, found, name, holder }: Checked): AdHocIssueRequ
   const { choice } = found;
   const { names = [], days } = asked;
   const member = holder === 'member' ? plan.members.find((each) => each.name === name) : undefined;
-  const user = holder === 'user' ? usersOf(plan).find((each) => each.name === name) : undefined;
+  const user = holder === 'user' ? findUser(plan, name) : undefined;
   const isPlanned = member !== undefined && (choice === 'server' || choice === 'peer');
   const organization = asked.organization ?? (isPlanned ? plan.pki.organization : undefined);
   const own = isPlanned ? memberAltNames(plan, member, choice) : [];

@@ -39,6 +39,12 @@ export function usersOf(plan: Plan): readonly User[] {
   return [declared ?? { name: rootUserAndRole, roles: [rootUserAndRole], password: false }, ...others];
 }
 
+const usersByName = new WeakMap<Plan, ReadonlyMap<string, User>>();
+
+/** Returns the plan's user with this name, which may be root. A command may look up thousands, so they are indexed. */
+export const findUser = (plan: Plan, name: string): User | undefined =>
+  usersByName.getOrInsertComputed(plan, () => new Map(usersOf(plan).map((user) => [user.name, user]))).get(name);
+
 /** The users whose certificates are in DIR. */
 export const kitUsersOf = (plan: Plan): readonly User[] =>
   hasCluster(plan) ? usersOf(plan).filter(({ key }) => key === undefined || key === 'elsewhere') : [];

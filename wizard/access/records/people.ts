@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { deleteOperation, type EtcdClient, keysWithPrefix } from '#cluster';
 import type { SignInSettings } from '../../plan/plan.ts';
-import { mapConcurrent } from '../../util/concurrent.ts';
 import type { NameClaim } from '../history/log.ts';
 import { type EncryptedStore, storeCallOptions } from './sealed.ts';
 
@@ -131,17 +130,16 @@ export const unreadableRecordRevision = (store: EncryptedStore, name: string): P
  * @param among - Checks only these names. By default, all names are listed.
  */
 export async function listPortalUserNames(
-  client: Pick<EtcdClient, 'range' | 'get'>,
+  client: Pick<EtcdClient, 'range'>,
   signal?: AbortSignal,
   among?: readonly string[],
 ): Promise<readonly string[]> {
   const options = signal === undefined ? storeCallOptions : { ...storeCallOptions, signal };
-  if (among !== undefined)
-    return (
-      await mapConcurrent(among, async (name) => ((await client.get(peoplePrefix + name, options)) ? name : []))
-    ).flat();
-  const { kvs } = await client.range({ ...keysWithPrefix(peoplePrefix), keysOnly: true }, options);
-  return kvs.map(({ key }) => Buffer.from(key).toString().slice(peoplePrefix.length));
+  if (among?.length === 0) return [];
+  const keys = among?.length === 1 ? { key: Buffer.from(peoplePrefix + among[0]) } : keysWithPrefix(peoplePrefix);
+  const { kvs } = await client.range({ ...keys, keysOnly: true }, options);
+  const names = kvs.map(({ key }) => Buffer.from(key).toString().slice(peoplePrefix.length));
+  return among === undefined ? names : [...new Set(among).intersection(new Set(names))];
 }
 
 /** Deletes a user's record, and returns whether it existed. */

@@ -14,7 +14,7 @@ import { withDirLedgers } from '../../dir/authority.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { certificateOwner } from '../../plan/gateway-certificate.ts';
-import { type Plan, usersOf } from '../../plan/plan.ts';
+import { findUser, type Plan, usersOf } from '../../plan/plan.ts';
 import { formatTimestamp, quoteIfNeeded } from '../../util/format.ts';
 import { validUserCertificates } from './certificates.ts';
 import { observeStore } from './observe.ts';
@@ -114,7 +114,7 @@ const fromInvitation = ({ name: user, state, request, ends }: InvitationWithId):
 /** Lists the ways in which a user can get a certificate or a role from the portal. */
 function listEnrolments(plan: Plan, user: string, { store, history }: PortalView, now: Date): Credential[] {
   const { signIn, jobs = [] } = plan.portal ?? {};
-  const isPlanned = usersOf(plan).some(({ name }) => name === user);
+  const isPlanned = findUser(plan, user) !== undefined;
   const record = store?.people.find(({ name }) => name === user);
   // Removing a user does not disable their account at the OIDC provider.
   const hasAccount =

@@ -27,7 +27,7 @@ import { requireRevocationRecords } from '../../dir/compromised-keys.ts';
 import { kitFiles, kitFolder, pkiFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import type { PlanPermission } from '../../plan/permissions.ts';
-import { type Plan, usersOf } from '../../plan/plan.ts';
+import { findUser, type Plan } from '../../plan/plan.ts';
 import { userNameRule } from '../../plan/rules.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
@@ -123,7 +123,7 @@ function nameOf(csr: CertificateRequest, plan: Plan): string {
     throw invalidAnswerError(`${csr.where} has ${more.length + 1} common names instead of one`, again);
   const finding = userNameRule(name);
   if (finding !== undefined) throw invalidAnswerError(`${csr.where}: ${finding.what}`, finding.hint ?? again);
-  const known = usersOf(plan).find((user) => user.name === name);
+  const known = findUser(plan, name);
   if (known === undefined || known.key === 'elsewhere' || known.key === 'existing') return name;
   const hint = `if ${name} will keep the key from now on, add "key: elsewhere" to the plan, move ${kitFolder(name)} away, and run ${command('apply')}`;
   throw invalidAnswerError(

@@ -7,7 +7,7 @@ import { summarizeHistory } from '../../access/history/log.ts';
 import { authDisabledError, findWithheldKits } from '../../artifacts/withheld-kits.ts';
 import { kitFiles, kitFolder } from '../../dir/layout.ts';
 import type { Workspace } from '../../members/workspace.ts';
-import { type User, usersOf } from '../../plan/plan.ts';
+import { findUser, type User } from '../../plan/plan.ts';
 import { command } from '../../util/errors/hints.ts';
 import { hasRevokedKit } from '../credentials/certificates.ts';
 import { invalidAnswerError, requireUser } from './refusals.ts';
@@ -18,7 +18,7 @@ export interface IssuedKit {
 }
 
 async function getsKitsFromPortal({ plan, dir }: Workspace, name: string): Promise<boolean> {
-  const planned = usersOf(plan).find((user) => user.name === name);
+  const planned = findUser(plan, name);
   if (planned !== undefined) return planned.key === 'portal';
   return summarizeHistory(await openHistoryFile(dir).read()).users.get(name)?.claim?.account !== undefined;
 }

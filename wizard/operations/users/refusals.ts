@@ -1,6 +1,6 @@
 // Errors and lookups that the commands for users and roles share.
 
-import { type Plan, type Role, type User, usersOf } from '../../plan/plan.ts';
+import { findUser, type Plan, type Role, type User, usersOf } from '../../plan/plan.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command } from '../../util/errors/hints.ts';
 import { quoteValue } from '../../util/format.ts';
@@ -19,7 +19,7 @@ export function invalidUserError(error: unknown): unknown {
 
 /** Returns the plan's user with this name. It throws `answer-refused` if there is none. */
 export function requireUser(plan: Plan, name: string): User {
-  const user = usersOf(plan).find((each) => each.name === name);
+  const user = findUser(plan, name);
   if (user !== undefined) return user;
   const names = usersOf(plan).map((each) => each.name);
   throw invalidAnswerError(`the plan has no user ${JSON.stringify(name)}`, `users: ${names.join(', ')}`);

@@ -11,7 +11,7 @@ import { copyToControlPlaneHint, restartApiServerHint } from '../../../../operat
 import { findUnreplacedCertificates } from '../../../../operations/rotation/old-certificates.ts';
 import { usersWithLeakedPassword } from '../../../../operations/rotation/passwords.ts';
 import { apiServerUser } from '../../../../plan/applications.ts';
-import { kitUsersOf, type Plan, type User, usersOf } from '../../../../plan/plan.ts';
+import { findUser, kitUsersOf, type Plan, type User } from '../../../../plan/plan.ts';
 import {
   describeNewPortalKeys,
   portalLockouts,
@@ -133,7 +133,7 @@ async function newKeyLines(plan: Plan, dir: string, held: readonly ManagedCertif
   ];
 }
 
-const hasApiServer = (plan: Plan): boolean => usersOf(plan).some(({ name }) => name === apiServerUser);
+const hasApiServer = (plan: Plan): boolean => findUser(plan, apiServerUser) !== undefined;
 
 async function kubernetesSteps(plan: Plan, dirState: DirState): Promise<string[]> {
   const { dir } = dirState;

@@ -5,7 +5,7 @@ import { synchronizePortal } from '../../../../access/records/synchronize.ts';
 import { reopenWorkspace } from '../../../../members/workspace.ts';
 import { ownersOutsidePlan } from '../../../../operations/credentials/name-owner.ts';
 import type { Invitee } from '../../../../operations/users/invitees.ts';
-import { type Plan, usersOf } from '../../../../plan/plan.ts';
+import { findUser, type Plan } from '../../../../plan/plan.ts';
 import { userNameRule } from '../../../../plan/rules.ts';
 import { WizardError } from '../../../../util/errors/errors.ts';
 import { command } from '../../../../util/errors/hints.ts';
@@ -22,7 +22,7 @@ import { noEndDate, parseUntilOption } from '../until.ts';
 import { readUserList } from './user-list.ts';
 
 async function isUser({ dirState, now }: Context, plan: Plan, name: string): Promise<boolean> {
-  if (usersOf(plan).some((user) => user.name === name)) return true;
+  if (findUser(plan, name) !== undefined) return true;
   return ownersOutsidePlan(plan, await synchronizePortal(plan, dirState, now())).has(name);
 }
 

@@ -9,7 +9,7 @@ import { acceptedCertificates, listCredentials, namesWithPassword } from '../../
 import { observeStore, reportUsers } from '../../../../operations/credentials/observe.ts';
 import { findKitFault } from '../../../../operations/users/issued-kit.ts';
 import { invalidAnswerError, requireUser } from '../../../../operations/users/refusals.ts';
-import { type Plan, usersOf } from '../../../../plan/plan.ts';
+import { findUser, type Plan } from '../../../../plan/plan.ts';
 import type { EndDateFormat } from '../../../../plan/until.ts';
 import { earlierEndDate } from '../../../../plan/until.ts';
 import { command } from '../../../../util/errors/hints.ts';
@@ -40,7 +40,7 @@ export async function userShowCommand(context: Context, given: Options<'user sho
   const isOwn = ({ subject }: { readonly subject: string }): boolean => subject === name;
   const revocations = (await probeRevocations(workspace, isOwn)).filter(isOwn);
   const credentials = [...(await listCredentials(workspace, users, view)), ...acceptedCertificates(revocations)];
-  const entry = usersOf(plan).find((each) => each.name === name);
+  const entry = findUser(plan, name);
   const kitFault = entry && (await findKitFault(workspace, entry));
   if (kitFault !== undefined) terminal.warn(`${kitFault}; ${command('doctor')} has the remedy`);
   return {
