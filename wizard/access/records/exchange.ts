@@ -37,6 +37,7 @@ const reportSchema = z.object({
   signIn: z.string(),
   /** The portal's Node.js version. */
   node: z.string(),
+  quorate: z.string().optional(),
 });
 
 export type ExchangeRequest = z.infer<typeof offerSchema>;

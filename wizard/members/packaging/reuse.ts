@@ -17,6 +17,10 @@ export type ReuseFacts = Code & Pick<DeployedRelease, 'nodeVersion' | 'chosenWit
 export const isSameCode = (one: Code, other: Code): boolean =>
   one.version === other.version && one.codeId === other.codeId;
 
+/** @param found - Undefined for a version that did not yet report or record its own. */
+export const isEarlierQuorate = (found: string | undefined, ownVersion: string): boolean =>
+  found === undefined || isOlderVersion(found, ownVersion);
+
 /** A release that `--program` has named stays until a later Quorate than the one that installed it is used. */
 export const isStillChosen = (chosenWith: string | undefined, ownVersion: string): boolean =>
   chosenWith !== undefined && !isOlderVersion(chosenWith, ownVersion);

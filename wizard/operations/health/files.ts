@@ -1,7 +1,6 @@
 // Compares the files in DIR with the plan.
 
 import { basename, join } from 'node:path';
-import coerce from 'semver/functions/coerce.js';
 import { type ApplyStep, computePendingSteps } from '../../artifacts/apply.ts';
 import { filesBeforeDirMove } from '../../artifacts/own-paths.ts';
 import { readMemberPid, usesOldDirPath } from '../../dir/pid-files.ts';
@@ -14,7 +13,6 @@ import {
 } from '../../doctor/finding.ts';
 import type { Workspace } from '../../members/workspace.ts';
 import { pluralize } from '../../util/format.ts';
-import { version } from '../../version.ts';
 
 export interface FileDrift {
   /** The steps that `quorate apply` would take, except those that are needed only because DIR was moved. */
@@ -65,29 +63,11 @@ const readmeNote = (count: number): DoctorFinding => ({
   fixedByApply: true,
 });
 
-/** A new release rewrites many files, so they get one finding until the members have been upgraded. */
-function withUpgradeFirst(differences: readonly DoctorFinding[], running: readonly string[]): readonly DoctorFinding[] {
-  const older = running.find((each) => coerce(each)?.compare(version()) === -1);
-  const rewritten = differences.filter(
-    ({ code, fixedByApply, what }) => code === 'file-differs' && fixedByApply && what !== 'missing',
-  );
-  const [first] = rewritten;
-  if (older === undefined || first === undefined) return differences;
-  const what = `members run Quorate ${older}, and ${version()} rewrites ${pluralize(rewritten.length, 'file')}`;
-  return [{ ...first, where: 'the folder', what }, ...differences.filter((each) => !rewritten.includes(each))];
-}
-
 /**
  * Returns a finding for each file that differs from the plan, and for a moved DIR.
  * @param verified - The paths for which the certificate checks have a more precise finding.
- * @param running - The versions of Quorate that the members report.
  */
-export function fileProblems(
-  drift: FileDrift,
-  dir: string,
-  verified: ReadonlySet<string>,
-  running: readonly string[],
-): DoctorFinding[] {
+export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
   if (drift.steps.length > 0 && drift.steps.every(rewritesReadme))
     return [...moveProblems(drift, dir), readmeNote(drift.steps.length)];
   const differences = drift.steps.flatMap((step): DoctorFinding[] => {
@@ -104,5 +84,5 @@ export function fileProblems(
       verified.has(where) || (artifact.kind === 'key-pair' && verified.has(join(dir, artifact.keyPath)));
     return isVerified ? [] : [{ ...found, advisory: true }];
   });
-  return [...moveProblems(drift, dir), ...withUpgradeFirst(differences, running)];
+  return [...moveProblems(drift, dir), ...differences];
 }

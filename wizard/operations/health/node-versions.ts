@@ -16,7 +16,7 @@ import { type Health, ifReadable } from './health.ts';
  * Explains how to replace the members' release. Returns undefined if the members do not run from one.
  * @param options - The options for a deployment over SSH.
  */
-function replacementHint({ plan, dir, manager }: Health, ...options: readonly string[]): Hint | undefined {
+export function replacementHint({ plan, dir, manager }: Health, ...options: readonly string[]): Hint | undefined {
   const { run, image } = plan.cluster;
   if (run === 'local' || run === 'external') return undefined;
   const { texts } = runtimeFor(plan);

@@ -21,6 +21,7 @@ import { nodeVersionProblems } from './node-versions.ts';
 import { requestFindings } from './requests.ts';
 import { revocationProblems } from './revocations.ts';
 import { serviceFindings } from './services.ts';
+import { withUnfinishedUpgrade } from './upgrade.ts';
 import { upkeepProblems } from './upkeep.ts';
 import { versionProblems } from './versions.ts';
 
@@ -28,15 +29,13 @@ import { versionProblems } from './versions.ts';
 export function findProblems(health: Health, now: Date): readonly DoctorFinding[] {
   const { dir, rotation, examination = [] } = health;
   const files = ifReadable(health.files);
-  const running =
-    ifReadable(health.cluster)?.report.members.flatMap(({ quorateVersion }) => quorateVersion ?? []) ?? [];
   const quick = [
     ...unreadableProblems(health),
     ...memberProblems(health),
     ...versionProblems(health),
     ...pendingEditProblems(health),
     ...editProblems(health),
-    ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health), running)),
+    ...(files === undefined ? [] : fileProblems(files, dir, pathsReportedElsewhere(health))),
     ...hostProblems(health),
     ...accessProblems(health),
     ...revocationProblems(health),
@@ -47,7 +46,12 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
     ...serviceFindings(health, health.services, health.lastBackup),
     ...nodeVersionProblems(health),
   ];
-  const all = withExpiryFindings(withExamination(quick, examination), health.inventory, dir, now);
+  const all = withExpiryFindings(
+    withExamination(withUnfinishedUpgrade(quick, health), examination),
+    health.inventory,
+    dir,
+    now,
+  );
   const causes = withClockProblem(withRenewalFirst(all, health), health, now);
   return dedupeAndSortFindings(withOutdatedDir(withEditHints(causes, health), health));
 }
@@ -135,6 +139,7 @@ const comparedWithDir: readonly DoctorCode[] = [
   'members-differ',
   'recovery-unfinished',
   'rotation-unfinished',
+  'upgrade-unfinished',
   'user-without-certificate',
   'users-unplanned',
 ];

@@ -5,6 +5,7 @@ import { askPortal, isPortalRunning } from '../../access/records/synchronize.ts'
 import type { DirState } from '../../dir/dir-state.ts';
 import type { Session } from '../../dir/session.ts';
 import { type DoctorFinding, doctorAdvisoryFinding } from '../../doctor/finding.ts';
+import { isEarlierQuorate } from '../../members/packaging/reuse.ts';
 import { installerHint } from '../../members/runtime/installer-hints.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -12,6 +13,7 @@ import { hasHostUpkeep, isFilesOnly, portalUrl } from '../../plan/plan.ts';
 import { isLongLived } from '../../plan/validity.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { command, type Hint } from '../../util/errors/hints.ts';
+import { version } from '../../version.ts';
 import { portalPlacementAdvice } from '../portal/placement.ts';
 import { findRenewalGap, firstExpiryDay } from '../timer/renewal.ts';
 
@@ -36,6 +38,8 @@ export interface ServiceStatus {
     readonly remedy?: string;
     /** The portal's Node.js version. Set only on a host with etcd, where the portal has its own release. */
     readonly nodeVersion?: string;
+    /** Set if it runs an earlier Quorate, and not on a member's host, where `apply` would upgrade it. */
+    readonly needsUpgrade?: true;
   };
 }
 
@@ -88,13 +92,20 @@ export async function observeServices(
     plan.portal && isPortalRunning(plan, { dir, signal }).catch(unlessUnreadable),
   ]);
   const remedy = running === false ? await portalPlacementAdvice(plan) : undefined;
-  const hasOwnRelease = plan.cluster.engine === 'etcd' && plan.portal?.member !== undefined;
-  const report = running && hasOwnRelease ? await askPortal(plan, dir).catch(unlessUnreadable) : undefined;
-  const nodeVersion = report?.node;
+  const isOnHost = plan.portal?.member !== undefined;
+  const sharesMemberRelease = isOnHost && plan.cluster.engine === 'included';
+  const report = running && !sharesMemberRelease ? await askPortal(plan, dir).catch(unlessUnreadable) : undefined;
+  const nodeVersion = isOnHost && report?.node;
+  const needsUpgrade = !isOnHost && report !== undefined && isEarlierQuorate(report.quorate, version());
   return {
     ...(renewal && { renewal }),
     ...(running !== undefined && {
-      portal: { running, ...(remedy && { remedy }), ...(nodeVersion && { nodeVersion }) },
+      portal: {
+        running,
+        ...(remedy && { remedy }),
+        ...(nodeVersion && { nodeVersion }),
+        ...(needsUpgrade && { needsUpgrade }),
+      },
     }),
   };
 }

@@ -12,6 +12,7 @@ import {
 import { streamTar, type TarEntry } from '../../members/packaging/tar.ts';
 import { joinScript } from '../../operations/portal/script.ts';
 import { WizardError } from '../../util/errors/errors.ts';
+import { version } from '../../version.ts';
 import { deviceCurves, deviceKeyTypeOf } from '../device-keys.ts';
 import { type JoinResult, readPublicKey } from '../enrolment/enrolment.ts';
 import type { Requester } from '../enrolment/request.ts';
@@ -147,6 +148,7 @@ async function exchange({ portal, bytes }: PortalRequest): Promise<PortalRespons
     history: historyDigest(history.events) === offer.historyDigest ? undefined : history.events,
     signIn: signInDigest(files.settings),
     node: process.versions.node,
+    quorate: version(),
   };
   return { type: 'application/octet-stream', body: encryptExchangeResponse(files.seal, offer, report) };
 }

@@ -148,15 +148,56 @@ for (const [run, isDeployed, nodeVersion, expected] of runtimes)
     t.true(found.every(({ severity, advisory }) => severity === 'info' || advisory));
   });
 
-test('files that a newer Quorate rewrites get one warning until the members are upgraded', (t) => {
-  const stepFor = (path: string, because: string) =>
-    ({ action: because ? 'replace' : 'create', because, artifact: { kind: 'text', path } }) as unknown as ApplyStep;
-  const steps = [stepFor('a', 'differs'), stepFor('b', 'differs'), stepFor('c', '')];
-  const files = { steps, move: undefined, startedBeforeMove: false };
-  const warnings = (quorateVersion: string): string[] =>
-    findProblems({ ...settled, files, cluster: clusterWith({ quorateVersion }) }, new Date())
-      .map(({ what }) => what)
-      .sort();
-  t.deepEqual(warnings('0.9.0'), [`members run Quorate 0.9.0, and ${version()} rewrites 2 files`, 'missing']);
-  t.deepEqual(warnings(version()), ['differs', 'differs', 'missing']);
-});
+const stepFor = (path: string, because: string) =>
+  ({ action: because ? 'replace' : 'create', because, artifact: { kind: 'text', path } }) as unknown as ApplyStep;
+const rewrittenFiles = {
+  steps: [stepFor('a', 'differs'), stepFor('b', 'differs'), stepFor('c', '')],
+  move: undefined,
+  startedBeforeMove: false,
+};
+const planWith = (engine: 'included' | 'etcd', run: 'local' | 'systemd') =>
+  ({ ...settled.plan, cluster: { name: 'demo', engine, run } }) as const;
+const onServers = { plan: planWith('included', 'systemd'), manager: 'ssh', stage: 'started' } as const;
+const earlierMember = clusterWith({ quorateVersion: '0.9.0', nodeVersion: defaultNodeVersion });
+
+/** Each row has the findings, with their first commands. */
+const upgrades: Record<string, [Partial<Health>, string[]]> = {
+  'a local member': [
+    { plan: planWith('included', 'local'), manager: 'local', cluster: earlierMember },
+    ['not upgraded yet: m1 → restart'],
+  ],
+  'a member on a server, and files': [
+    { ...onServers, cluster: earlierMember, files: rewrittenFiles },
+    ['missing → apply --live', 'not upgraded yet: m1, 2 files → apply --live'],
+  ],
+  'an upgraded member, and edited files': [
+    {
+      ...onServers,
+      cluster: clusterWith({ quorateVersion: version(), nodeVersion: defaultNodeVersion }),
+      files: rewrittenFiles,
+    },
+    ['differs → apply --live', 'differs → apply --live', 'missing → apply --live'],
+  ],
+  'a release that --program has chosen': [
+    { ...onServers, cluster: earlierMember, programs: { chosen: { old: version() } } },
+    [],
+  ],
+  "the programs on etcd's hosts": [
+    { ...onServers, plan: planWith('etcd', 'systemd'), programs: { node: defaultNodeVersion } },
+    ["not upgraded yet: the hosts' programs → apply --live"],
+  ],
+  "upgraded programs on etcd's hosts": [
+    { ...onServers, plan: planWith('etcd', 'systemd'), programs: { node: defaultNodeVersion, quorate: version() } },
+    [],
+  ],
+  'a portal on this machine': [
+    { services: { portal: { running: true, needsUpgrade: true } } },
+    ['not upgraded yet: the portal → portal --detach'],
+  ],
+};
+
+for (const [title, [state, expected]] of Object.entries(upgrades))
+  test(`what remains of an upgrade: ${title}`, (t) => {
+    const problems = findProblems({ ...settled, ...state }, new Date());
+    t.deepEqual(problems.map(({ what, command }) => `${what} → ${command?.join(' ')}`).sort(), expected);
+  });

@@ -28,7 +28,7 @@ import { type DeployTarget, inspectHosts } from './inspection.ts';
 import { downloadData, inspectHostData, readExitReason } from './member-data.ts';
 import { refuseFlawedEtcdOnHosts } from './new-cluster.ts';
 import { checkNetwork, inspectRestoredData, missingDataError, probeHost, throwFindings } from './preflight.ts';
-import { recordChosenReleases, recordNodeVersion } from './programs.ts';
+import { recordChosenReleases, recordVersions } from './programs.ts';
 import { publishGeneration } from './publish.ts';
 import { describeReleaseChanges, type ReleaseChange } from './release-changes.ts';
 import { performSteps } from './steps.ts';
@@ -315,7 +315,7 @@ export class HostDriver implements HostRollout {
     for (const line of describeReleaseChanges(this.#targets.flatMap((target) => this.#releaseChanges(target, done))))
       this.#context.report.done(line);
     if (remaining.length > 0) return;
-    await recordNodeVersion(
+    await recordVersions(
       dirState,
       this.#targets.flatMap(({ programs }) => programs),
     );

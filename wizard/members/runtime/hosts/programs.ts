@@ -10,14 +10,17 @@ import { isStillChosen } from '../../packaging/reuse.ts';
 const programsSchema = z.object({
   /** The version of the hosts' Node.js, for a recovery in which no host is left to copy it from. */
   node: z.string().exactOptional(),
+  /** The version of Quorate in the same release. */
+  quorate: z.string().exactOptional(),
   /** Maps the ids of the releases that `--program` has named to the version of the Quorate that installed them. */
   chosen: z.record(z.string(), z.string()).exactOptional(),
 });
 
 const section = new StateSection('programs', programsSchema);
 
-export const readPrograms = async (dirState: DirState): Promise<z.infer<typeof programsSchema>> =>
-  (await section.read(dirState)) ?? {};
+export type HostPrograms = z.infer<typeof programsSchema>;
+
+export const readPrograms = async (dirState: DirState): Promise<HostPrograms> => (await section.read(dirState)) ?? {};
 
 /** Records the releases that `--program` has named. Call it before a host gets one, in case of an interruption. */
 export async function recordChosenReleases(dirState: DirState, releases: readonly Release[]): Promise<void> {
@@ -29,8 +32,10 @@ export async function recordChosenReleases(dirState: DirState, releases: readonl
   });
 }
 
-/** Records the Node.js of the releases that the hosts have after a complete rollout. */
-export async function recordNodeVersion(dirState: DirState, releases: readonly Release[]): Promise<void> {
-  const node = releases.find(({ nodeVersion }) => nodeVersion !== undefined && nodeVersion !== 'unknown')?.nodeVersion;
-  if (node !== undefined) await section.update(dirState, (known) => ({ ...known, node }));
+/** Records the versions in the releases that the hosts have after a complete rollout. */
+export async function recordVersions(dirState: DirState, releases: readonly Release[]): Promise<void> {
+  const release = releases.find(({ nodeVersion }) => nodeVersion !== undefined && nodeVersion !== 'unknown');
+  if (release?.nodeVersion === undefined) return;
+  const versions = { node: release.nodeVersion, quorate: release.version };
+  await section.update(dirState, (known) => ({ ...known, ...versions }));
 }
