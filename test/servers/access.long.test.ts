@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { adminIn, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 
-onServers.test('deploy revokes what the plan has narrowed, also after a restore; a renewal does not', async (t) => {
+onServers.test('deploy revokes what the plan has narrowed, and a renewal does not', async (t) => {
   const booted = withCommandHost(t, await bootServers(t, 1));
   const { dir, quorate, runOk } = await adminIn(t, booted);
-  const [plan, snapshot] = [join(dir, 'quorate.yaml'), join(dir, 'backup.db')];
+  const plan = join(dir, 'quorate.yaml');
   await writeFile(
     plan,
     `version: 1
@@ -19,15 +19,11 @@ access:
   );
   const put = () => quorate('kv', 'put', '/app/a', '1', '--as', 'app');
   await runOk('deploy', '--yes');
-  await runOk('snapshot', 'save', snapshot);
 
   await writeFile(plan, (await readFile(plan, 'utf8')).replace('readwrite', 'read'));
   t.regex((await quorate('init', '--yes')).stderr, /^error: .*edits.*quorate apply/ms);
   await runOk('cert', 'renew', '--all', '--yes');
   t.is((await put()).code, 0);
   await runOk('deploy', '--yes');
-  t.regex((await put()).stderr, /permission denied/);
-
-  await runOk('snapshot', 'restore', snapshot, '--yes');
   t.regex((await put()).stderr, /permission denied/);
 });

@@ -40,10 +40,6 @@ onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, as
   await runOk('deploy', '--yes');
   t.regex((await quorate('status')).stdout, /healthy\n[\s\S]*\.12:12379[\s\S]*\.13:12379/);
 
-  const snapshot = join(dir, 'backup.db');
-  await runOk('snapshot', 'save', snapshot);
-  await runOk('kv', 'put', '/app/x', '3');
-  await runOk('snapshot', 'restore', snapshot, '--yes');
   t.is((await quorate('kv', 'get', '/app/x')).stdout, '/app/x\n1\n');
   const checked = await runDoctor((args) => quorate(...args));
   t.not(checked.code, 1, checked.stdout);

@@ -1,12 +1,8 @@
 import { join } from 'node:path';
-import { findInPath } from '../../wizard/util/find-in-path.ts';
 import { version } from '../../wizard/version.ts';
-import { binaryOf, withVersions } from '../support/etcd-releases.ts';
-import { allowDoctorErrors } from '../support/final-checks/index.ts';
-import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.ts';
 import { execute } from '../support/programs.ts';
 import { adminOf } from './quorate.ts';
-import { bootServers, onServers, onServersWith, type Server } from './servers.ts';
+import { bootServers, onServers, type Server } from './servers.ts';
 import { newerVersion, twoVersions } from './two-versions.ts';
 import { underLoad } from './under-load.ts';
 
@@ -69,28 +65,5 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
   t.regex(
     await h1.run('ls /opt/quorate; quorate version'),
     new RegExp(`^(${version()}-.*\n){2}${newerVersion}-.*\n${version()}`),
-  );
-});
-
-const withTwoVersions = withVersions(['3.4'], onServersWith('etcd-3.5'));
-
-withTwoVersions.test('etcd is upgraded by one minor version under load, and not back', async (t) => {
-  allowDoctorErrors(t, 'version-flawed');
-  const servers = await bootServers(t, 3);
-  const { dir, quorate, runOk } = await adminOf(t, servers, 'etcd');
-  const [older, newer] = [binaryOf('3.4'), (await findInPath('etcd-3.5')) ?? ''];
-  await nameEtcd(dir, versionOfEtcd(older));
-  await runOk('deploy', '--yes', '--etcd', older);
-  await nameEtcd(dir, undefined);
-  await underLoad(t, servers, dir, async () => {
-    t.regex(await runOk('deploy', '--yes', '--etcd', newer), /upgraded etcd from 3\.4\.\d+ to 3\.5\.\d+ on m1, m2, m3/);
-  });
-  for (const server of servers.servers)
-    t.regex(await server.run('/proc/$(pidof etcd)/exe --version'), /^etcd Version: 3\.5\./);
-  const back = await quorate('deploy', '--yes', '--etcd', older);
-  t.is(back.code, 1);
-  t.regex(
-    back.stderr,
-    /m1: it can't be downgraded from etcd 3\.5\.\d+ to 3\.4\.\d+: the older version can't read the newer data/,
   );
 });

@@ -1,6 +1,5 @@
-// The upgrades and downgrades that run both on this machine and on servers.
+// The upgrades and downgrades whose steps differ between this machine and servers.
 
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listFolder } from '#pki';
 import type { Cluster } from '../edits/cluster.ts';
@@ -9,80 +8,15 @@ import { checkOneCluster, oldKit, processIds, request } from '../edits/observe.t
 import type { SiteKind } from '../edits/site.ts';
 import { withAllVersions } from '../support/etcd-releases.ts';
 import type { Requirement } from '../support/required-tools.ts';
-import {
-  besideWriter,
-  changeTo,
-  curl,
-  expectNoPanic,
-  expectVersion,
-  install,
-  interrupt,
-  isReported,
-  startWith,
-  upgradeByHand,
-} from './versions.ts';
+import { changeTo, curl, expectNoPanic, expectVersion, install, interrupt, isReported, startWith } from './versions.ts';
 
-/** Writes until the members have saved a Raft snapshot, for which the plan has a low `snapshot-count`. */
-async function writeAndRestart(cluster: Cluster): Promise<void> {
-  await cluster.shell(`. ${cluster.file('kits/app/app.env')}; for n in $(seq 20); do etcdctl put /app/old $n; done`);
-  await cluster.quorate(['restart']);
-}
-
-async function countBackups({ dir }: Cluster): Promise<number> {
+export async function countBackups({ dir }: Cluster): Promise<number> {
   const names = await listFolder(join(dir, 'backups'));
   return names.filter((name) => name.endsWith('.db')).length;
 }
 
 export function testUpgrades(tools: Requirement, kind: SiteKind): void {
   const { serial: test } = withAllVersions(tools);
-
-  test(`${kind}: a new cluster goes from etcd 3.4 to 3.7 and back to 3.5 beside a writer`, async (t) => {
-    const cluster = await startWith(t, kind, '3.4');
-    const plan = await readFile(cluster.planFile, 'utf8');
-    // As a load balancer does. etcd 3.4 logs these requests in a form at which 3.6 panics.
-    await curl(cluster, '/health');
-    const writes = await besideWriter(cluster, async () => {
-      for (const minor of ['3.5', '3.6', '3.7', '3.6', '3.5'] as const) {
-        const started = performance.now();
-        t.regex(await changeTo(cluster, minor), /saved a snapshot to /);
-        t.log(`to ${minor} in ${Math.round((performance.now() - started) / 1000)} s`);
-      }
-    });
-    t.log(`${writes} writes`);
-    t.is(await countBackups(cluster), 5);
-    t.is(await readFile(cluster.planFile, 'utf8'), plan);
-    await expectNoPanic(cluster);
-    await checkOneCluster(cluster);
-  });
-
-  test(`${kind}: an old and idle cluster goes from etcd 3.4 to 3.7, with old entries after its Raft snapshots`, async (t) => {
-    const cluster = await startWith(t, kind, '3.4', { 'snapshot-count': 15 });
-    await writeAndRestart(cluster);
-    await cluster.edit([set('cluster.settings', { 'snapshot-count': 5000 })]);
-    await cluster.quorate(['apply', '--live', '--yes']);
-    await curl(cluster, '/health');
-    const writes = await besideWriter(cluster, async () => {
-      for (const minor of ['3.5', '3.6', '3.7'] as const) await changeTo(cluster, minor);
-    });
-    t.log(`${writes} writes`);
-    for (const value of await request(cluster, oldKit(cluster, 'app'), 'get /app/old --print-value-only'))
-      t.is(value, '20\n');
-    await expectNoPanic(cluster);
-    await checkOneCluster(cluster);
-  });
-
-  test(`${kind}: an idle cluster that reached etcd 3.6 without a preparation goes to 3.7`, async (t) => {
-    const cluster = await startWith(t, kind, '3.5', { 'snapshot-count': 15 });
-    await writeAndRestart(cluster);
-    await cluster.edit([set('cluster.settings', {})]);
-    await cluster.quorate(['apply', '--live', '--yes']);
-    await upgradeByHand(cluster, '3.6');
-    // This saves no Raft snapshot, because the log no longer has the entry that set the cluster version to 3.5.
-    await cluster.quorate(['restart']);
-    t.regex(await changeTo(cluster, '3.7'), /saved a snapshot to /);
-    await expectNoPanic(cluster);
-    await checkOneCluster(cluster);
-  });
 
   test(`${kind}: interrupted upgrades and downgrades complete, and an abandoned downgrade ends`, async (t) => {
     const cluster = await startWith(t, kind, '3.5', { 'snapshot-count': 5000 });
