@@ -1,16 +1,16 @@
-// How long `apply --live` takes to find that nothing has to change.
+// How long `apply` takes, mostly to find that nothing has to change.
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import which from 'which';
+import { stringify } from 'yaml';
 import { bootServers } from '../test/servers/boot.ts';
-import { releasedMain } from '../test/support/released.ts';
 import { Teardowns } from '../test/support/teardowns.ts';
 import { type Cluster, type EngineName, engines, quorate } from './clusters.ts';
 import { median } from './figures.ts';
 import { run, secondsOf } from './processes.ts';
 import { measure, type Round, type Section, sectionOf } from './section.ts';
-
-const commitOf030 = '20460992';
 
 /** Without `--yes`, it fails if there is a change. */
 const applyNothing = ['apply', '--live'];
@@ -24,28 +24,42 @@ export const measureLocalApply = async (clusters: readonly Cluster[], rounds: nu
     }),
   );
 
-/** Each version is timed on hosts that have its own release, so the two can't alternate. */
-async function measureOnServers(engine: EngineName, dir: string, rounds: number): Promise<Round> {
+/** Installs a cluster on three containers. Then it times an administrator's apply, and a job's, which has no DIR. */
+async function measureOnServers(engine: EngineName, folder: string, rounds: number): Promise<Round> {
   const teardowns = new Teardowns();
+  const [dir, planFile, keyFile] = [join(folder, 'quorate'), join(folder, 'plan.yaml'), join(folder, 'key.txt')];
   try {
     const { servers, sshConfig, admin } = await bootServers(teardowns, 3);
+    const call = (...words: readonly string[]) => run(...admin(process.execPath, quorate, ...words));
+    const identity = await generateX25519Identity();
     const plan = {
       version: 1,
       cluster: { name: 'bench', engine, run: 'systemd', ssh: { config: sshConfig, user: 'admin' } },
       members: servers.map(({ address }, at) => ({ name: `m${at + 1}`, host: address })),
+      admins: [{ name: 'ci', key: await identityToRecipient(identity) }],
+      access: { users: [] as object[] },
     };
-    mkdirSync(dir);
-    writeFileSync(join(dir, 'quorate.yaml'), JSON.stringify(plan));
-    const time = async (bin: string, words: readonly string[]): Promise<number> => {
-      const call = (...more: string[]) => run(...admin(process.execPath, bin, ...words, ...more, '--dir', dir));
-      await call('--yes', ...(engine === 'etcd' ? ['--etcd', '/usr/bin/etcd'] : []));
+    mkdirSync(dir, { recursive: true });
+    for (const file of [planFile, join(dir, 'quorate.yaml')]) writeFileSync(file, stringify(plan));
+    await call(...applyNothing, '--yes', '--dir', dir, ...(engine === 'etcd' ? ['--etcd', which.sync('etcd')] : []));
+    const { fingerprint } = JSON.parse(await call('status', '--json', '--dir', dir));
+    writeFileSync(keyFile, `${identity}\n# ${fingerprint}\n`, { mode: 0o600 });
+
+    const time = async (work: (round: number) => Promise<unknown>): Promise<number> => {
       const seconds: number[] = [];
-      for (let round = 0; round < rounds; round += 1) seconds.push(await secondsOf(() => call()));
+      for (let round = 0; round < rounds; round += 1) seconds.push(await secondsOf(() => work(round)));
       return median(seconds);
     };
-    const deploy = await time(await releasedMain(commitOf030), ['deploy']);
-    const apply = await time(quorate, applyNothing);
-    return { 'deploy of 0.3.0, s': deploy, 'apply --live, s': apply, 'apply / deploy': apply / deploy };
+    const job = () => call('apply', '--plan', planFile, '--identity', keyFile, '--yes');
+    return {
+      'apply, s': await time(() => call(...applyNothing, '--dir', dir)),
+      'apply --plan, s': await time(job),
+      'with a new user, s': await time((round) => {
+        plan.access.users.push({ name: `new${round}`, roles: [] });
+        writeFileSync(planFile, stringify(plan));
+        return job();
+      }),
+    };
   } finally {
     await teardowns.run();
   }

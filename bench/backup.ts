@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { connect } from '#cluster';
@@ -70,6 +70,12 @@ async function undoDeletion(dir: string): Promise<Round> {
   return sampled(dir, ['snapshot', 'restore', join(dir, 'backup.db'), '--prefix', '/small/', '--yes']);
 }
 
+/** Returns to the snapshot that the only restore so far has saved. */
+function undoRestore(dir: string): Promise<Round> {
+  const [saved = ''] = globSync(join(dir, 'retired', 'replaced-*', '*.db'));
+  return sampled(dir, ['snapshot', 'restore', saved, '--yes']);
+}
+
 /** Saves and restores a store of 1 GB on one member, and samples the memory of the commands. */
 export async function measureBackup(folder: string): Promise<Section> {
   const subjects = engines.map((engine) => ({ engine, dir: join(folder, `backup-${engine}`) }));
@@ -83,9 +89,11 @@ export async function measureBackup(folder: string): Promise<Section> {
     return sectionOf(
       await measure(subjects, 1, {
         'snapshot save': ({ dir }) => sampled(dir, ['snapshot', 'save', join(dir, 'backup.db')]),
+        'snapshot restore': ({ dir }) => sampled(dir, ['snapshot', 'restore', join(dir, 'backup.db'), '--yes']),
+        'its undo': ({ dir }) => undoRestore(dir),
         'snapshot restore --prefix, 1,000 keys': ({ dir }) => undoDeletion(dir),
         'upkeep, with an encrypted copy': ({ dir }) => sampled(dir, ['upkeep']),
-        'snapshot restore': ({ dir }) => withoutData(dir, ['snapshot', 'restore', join(dir, 'backup.db')]),
+        'snapshot restore, data lost': ({ dir }) => withoutData(dir, ['snapshot', 'restore', join(dir, 'backup.db')]),
         'recover from the encrypted copy': ({ dir }) =>
           withoutData(dir, ['recover', '--yes', '--backup', `${dir}-remote`, '--identity', `${dir}.key`]),
       }),

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { quorate } from '../clusters.ts';
 import { cpuSeconds, memoryMegabytes, run, say, secondsOf } from '../processes.ts';
 import { type Cost, type Costs, costOfRun, medianCost } from './cost.ts';
 import { addPast, basePort, etcdctlOptions, initialize, type Population, runCommand } from './population.ts';
@@ -32,6 +33,8 @@ const libraryCalls: Readonly<Record<string, readonly unknown[]>> = {
 };
 
 const portalRoutes = ['/', '/people', '/people/roles', '/people/history'];
+/** The last release lacks these. */
+const newPortalRoutes = ['/people/keys?key=/team0/a'];
 const portalPort = basePort + 90;
 /** /proc counts CPU time in hundredths of a second, so a route is measured over several requests. */
 const requestsPerRound = 10;
@@ -41,6 +44,12 @@ async function measureCommands(population: Population, rounds: number): Promise<
   for (const [name, line] of Object.entries(commands))
     costs[name] = await medianCost(rounds, (round) => runCommand(population, line.replace('NAME', `new${round}`)));
   return costs;
+}
+
+async function measureRestore(population: Population, rounds: number): Promise<Cost> {
+  const file = `${population.dir}.db`;
+  await runCommand(population, `snapshot save ${file}`);
+  return medianCost(rounds, () => runCommand(population, `snapshot restore ${file} --yes`));
 }
 
 /** A `status` that gave up on reading the users would be fast too. */
@@ -83,7 +92,7 @@ async function measurePortal(population: Population, rounds: number): Promise<Co
   const costs: Record<string, Cost> = {
     invite: await medianCost(rounds, (round) => runCommand(population, `invite guest${round} --role team0`)),
   };
-  for (const route of portalRoutes)
+  for (const route of [...portalRoutes, ...(population.program === quorate ? newPortalRoutes : [])])
     costs[`portal: GET ${route}`] = await medianCost(rounds, () => measureRoute(population, route));
   return costs;
 }
@@ -98,6 +107,7 @@ export async function measureFeatures(population: Population, rounds: number): P
       init,
       ...(await measureCommands(population, rounds)),
       ...(await measureLibrary(population, rounds)),
+      'snapshot restore': await measureRestore(population, rounds),
     };
     await requireCompleteStatus(population);
     const rotation = await runCommand(population, 'cert rotate-ca --yes');

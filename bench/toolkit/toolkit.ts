@@ -31,7 +31,7 @@ async function measureInstaller(program: string, dir: string, rounds: number): P
 }
 
 function growthTable(sizes: readonly number[], measured: readonly Costs[], released: Costs): string {
-  const rows = Object.keys(released).map((name) => {
+  const rows = Object.keys(measured[0] ?? {}).map((name) => {
     const figures = (figure: keyof Cost): number[] => measured.map((costs) => costs[name]?.[figure] ?? Number.NaN);
     const cpu = figures('cpuSeconds');
     const [fewest = Number.NaN, most = Number.NaN] = [cpu[0], cpu.at(-1)];
