@@ -2,7 +2,7 @@ import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import type { AccessHistory } from '../../access/history/events.ts';
 import { withUnrecordedChanges } from '../../access/history/unrecorded.ts';
-import { type AccessQuery, readAccess } from '../../access/live.ts';
+import type { AccessQuery } from '../../access/live.ts';
 import { listDevices } from '../../access/records/devices.ts';
 import { readKitRecords } from '../../access/records/dir-report.ts';
 import { storeCallOptions } from '../../access/records/sealed.ts';
@@ -36,7 +36,6 @@ const cookie = 'administrator';
 /** Carries the ID of a decision's event to the next page, which shows it once. */
 const decidedCookie = 'decided';
 const decidedSeconds = 60;
-const readTimeoutMs = 20_000;
 
 const linkSchema = z.object({ token: z.string(), tab: z.string().min(32).optional() });
 
@@ -85,14 +84,15 @@ async function viewOf(request: PortalRequest): Promise<AdminView> {
 }
 
 async function observeHistory({ portal }: PortalRequest, history: AccessHistory) {
-  const store = await readAccess((await portal.connection()).store.client, AbortSignal.timeout(readTimeoutMs));
+  const store = await portal.recentAccess.read((await portal.connection()).store.client);
   return withUnrecordedChanges(history, store, portal.now());
 }
 
 async function readPeople({ portal }: PortalRequest, view: AdminView, scope: AccessQuery = {}) {
   const { store, records } = await portal.connection();
+  const earlierAccess = await portal.recentAccess.read(store.client);
   const [facts, stored, revocations, kits] = await Promise.all([
-    readAccessFacts(await portal.access.site(false), scope),
+    readAccessFacts({ ...(await portal.access.site(false)), earlierAccess }, scope),
     records.certificates(),
     portal.register.revocations(),
     readKitRecords(store),

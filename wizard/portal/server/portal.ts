@@ -20,6 +20,7 @@ import { RenewalService } from '../renewal.ts';
 import { type ConnectedStore, StoreConnection } from '../store-connection.ts';
 import { AdminAuthenticator } from './administrators.ts';
 import { PortalMetrics } from './metrics.ts';
+import { RecentAccess } from './recent-access.ts';
 import { RecentResult } from './recent-result.ts';
 
 interface PortalOptions {
@@ -64,6 +65,7 @@ export class Portal implements PortalContext {
   readonly requests: AccessRequestMethod;
   readonly renewals: RenewalService;
   readonly administrators: AdminAuthenticator;
+  readonly recentAccess = new RecentAccess();
   readonly metrics = new PortalMetrics(this);
   /**
    * The cached page for access requests. It lists the permissions of roles, and etcd writes a Raft entry for each role
