@@ -5,8 +5,9 @@ export const defaultNodeVersion = '26.15.1';
 
 export const defaultNodeMajor = Number.parseInt(defaultNodeVersion, 10);
 
+/** Equal versions are the usual case, for which a command need not load ICU's collator. */
 export const isOlderVersion = (version: string, than: string): boolean =>
-  version.localeCompare(than, 'en', { numeric: true }) < 0;
+  version !== than && version.localeCompare(than, 'en', { numeric: true }) < 0;
 
 /** The oldest that Quorate runs on: `engines` in package.json. */
 export const minNodeVersion = '26.15';
