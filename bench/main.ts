@@ -213,7 +213,7 @@ const sections: Readonly<Record<string, readonly [how: string, work: () => Promi
   ],
   onboarding: [`Medians of ${rounds} rounds`, async () => measureOnboarding(await beginFresh(), rounds)],
   toolkit: [
-    `Medians of ${rounds} runs; one run of init, rotate-ca and the 200 rows`,
+    `Medians of ${rounds} runs; ${5 * rounds} of the short commands, and one of init, rotate-ca and each batch`,
     () =>
       measureToolkit({
         folder,

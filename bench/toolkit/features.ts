@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { quorate } from '../clusters.ts';
 import { cpuSeconds, memoryMegabytes, run, say, secondsOf } from '../processes.ts';
-import { type Cost, type Costs, costOfRun, medianCost } from './cost.ts';
+import { type Cost, type Costs, costOfRun, medianOf } from './cost.ts';
 import { addPast, basePort, etcdctlOptions, initialize, type Population, runCommand } from './population.ts';
 
 /** In the order in which they run. Each round has its own NAME. */
@@ -21,6 +21,8 @@ const commands: Readonly<Record<string, string>> = {
   'user remove': 'user remove NAME --yes',
   'user list': 'user list',
   'access history': 'access history',
+  'snapshot save': 'snapshot save FILE --force',
+  'snapshot restore': 'snapshot restore FILE --yes',
 };
 
 const libraryCalls: Readonly<Record<string, readonly unknown[]>> = {
@@ -35,22 +37,9 @@ const libraryCalls: Readonly<Record<string, readonly unknown[]>> = {
 const portalRoutes = ['/', '/people', '/people/roles', '/people/history'];
 /** The last release lacks these. */
 const newPortalRoutes = ['/people/keys?key=/team0/a'];
-const portalPort = basePort + 90;
+const portalPortOf = ({ portOffset = 0 }: Population): number => basePort + portOffset + 90;
 /** /proc counts CPU time in hundredths of a second, so a route is measured over several requests. */
 const requestsPerRound = 10;
-
-async function measureCommands(population: Population, rounds: number): Promise<Costs> {
-  const costs: Record<string, Cost> = {};
-  for (const [name, line] of Object.entries(commands))
-    costs[name] = await medianCost(rounds, (round) => runCommand(population, line.replace('NAME', `new${round}`)));
-  return costs;
-}
-
-async function measureRestore(population: Population, rounds: number): Promise<Cost> {
-  const file = `${population.dir}.db`;
-  await runCommand(population, `snapshot save ${file}`);
-  return medianCost(rounds, () => runCommand(population, `snapshot restore ${file} --yes`));
-}
 
 /** A `status` that gave up on reading the users would be fast too. */
 async function requireCompleteStatus(population: Population): Promise<void> {
@@ -62,21 +51,16 @@ async function requireCompleteStatus(population: Population): Promise<void> {
   await etcdctl('revoke-role');
 }
 
-async function measureLibrary({ program, dir }: Population, rounds: number): Promise<Costs> {
+function callLibrary({ program, dir }: Population, method: string, json: string): Promise<Cost> {
   const caller = fileURLToPath(new URL('library-call.ts', import.meta.url));
-  const start = [process.execPath, caller, join(dirname(program), 'index.js'), dir];
-  const costs: Record<string, Cost> = {};
-  for (const [method, values] of Object.entries(libraryCalls))
-    costs[`library: ${method}`] = await medianCost(rounds, (round) =>
-      costOfRun([...start, method, JSON.stringify(values).replace('NAME', `called${round}`)]),
-    );
-  return costs;
+  return costOfRun([process.execPath, caller, join(dirname(program), 'index.js'), dir, method, json]);
 }
 
-async function measureRoute({ dir }: Population, route: string): Promise<Cost> {
+async function measureRoute(population: Population, route: string): Promise<Cost> {
+  const { dir } = population;
   const pids = [JSON.parse(readFileSync(join(dir, 'run', 'portal-process.json'), 'utf8')).pid];
   const asRoot = ['--cacert', 'ca.crt', '--cert', 'root.crt', '--key', 'root.key'];
-  const urls = Array<string>(requestsPerRound).fill(`https://localhost:${portalPort}${route}`);
+  const urls = Array<string>(requestsPerRound).fill(`https://localhost:${portalPortOf(population)}${route}`);
   const before = cpuSeconds(pids);
   const seconds = await secondsOf(() => run('curl', ['-fsS', ...asRoot, ...urls], { cwd: join(dir, 'users', 'root') }));
   return {
@@ -86,33 +70,53 @@ async function measureRoute({ dir }: Population, route: string): Promise<Cost> {
   };
 }
 
-async function measurePortal(population: Population, rounds: number): Promise<Costs> {
-  await runCommand(population, `apply --live --yes --set portal.host=localhost --set portal.port=${portalPort}`);
+async function startPortal(population: Population): Promise<void> {
+  const port = portalPortOf(population);
+  await runCommand(population, `apply --live --yes --set portal.host=localhost --set portal.port=${port}`);
   await runCommand(population, 'portal --detach');
-  const costs: Record<string, Cost> = {
-    invite: await medianCost(rounds, (round) => runCommand(population, `invite guest${round} --role team0`)),
-  };
-  for (const route of [...portalRoutes, ...(population.program === quorate ? newPortalRoutes : [])])
-    costs[`portal: GET ${route}`] = await medianCost(rounds, () => measureRoute(population, route));
-  return costs;
 }
 
-/** Creates the cluster, measures each feature on it, and stops it. */
-export async function measureFeatures(population: Population, rounds: number): Promise<Costs> {
-  say(`${population.users} users, ${population.program}`);
+type Work = (population: Population, round: number) => Promise<Cost>;
+
+const commandLine =
+  (line: string): Work =>
+  (population, round) =>
+    runCommand(population, line.replace('NAME', `new${round}`).replace('FILE', `${population.dir}.db`));
+
+/** Creates the clusters, and measures each feature on them in turns, so that a drift in the machine's speed hits all. */
+export async function measureFeatures(populations: readonly Population[], rounds: number): Promise<readonly Costs[]> {
+  const samples = new Map(populations.map((population) => [population, new Map<string, Cost[]>()]));
+  const measure = async (name: string, work: Work, { count = rounds, among = populations } = {}): Promise<void> => {
+    say(name);
+    for (let round = 0; round < count; round += 1)
+      for (const population of among) {
+        const cost = await work(population, round);
+        samples.get(population)?.getOrInsert(name, []).push(cost);
+      }
+  };
+  const forEach = async (work: (population: Population) => Promise<unknown>): Promise<void> => {
+    for (const population of populations) await work(population);
+  };
   try {
-    const init = await initialize(population);
-    await addPast(population);
-    const costs = {
-      init,
-      ...(await measureCommands(population, rounds)),
-      ...(await measureLibrary(population, rounds)),
-      'snapshot restore': await measureRestore(population, rounds),
-    };
-    await requireCompleteStatus(population);
-    const rotation = await runCommand(population, 'cert rotate-ca --yes');
-    return { ...costs, 'cert rotate-ca': rotation, ...(await measurePortal(population, rounds)) };
+    await measure('init', initialize, { count: 1 });
+    await forEach(addPast);
+    for (const [name, line] of Object.entries(commands)) await measure(name, commandLine(line));
+    for (const [method, values] of Object.entries(libraryCalls))
+      await measure(`library: ${method}`, (population, round) =>
+        callLibrary(population, method, JSON.stringify(values).replace('NAME', `called${round}`)),
+      );
+    await forEach(requireCompleteStatus);
+    await measure('cert rotate-ca', commandLine('cert rotate-ca --yes'), { count: 1 });
+    await forEach(startPortal);
+    await measure('invite', commandLine('invite guest-NAME --role team0'));
+    for (const route of [...portalRoutes, ...newPortalRoutes]) {
+      const among = populations.filter(({ program }) => program === quorate || portalRoutes.includes(route));
+      await measure(`portal: GET ${route}`, (population) => measureRoute(population, route), { among });
+    }
   } finally {
-    await runCommand(population, 'down');
+    await forEach((population) => runCommand(population, 'down'));
   }
+  return [...samples.values()].map((byName) =>
+    Object.fromEntries(byName.entries().map(([name, costs]) => [name, medianOf(costs)])),
+  );
 }

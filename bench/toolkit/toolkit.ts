@@ -68,9 +68,11 @@ export async function measureToolkit({ folder, sizes, rounds, ...shape }: Toolki
     users,
     members,
   });
-  const measured: Costs[] = [];
-  for (const users of sizes) measured.push(await measureFeatures(population(`users${users}`, quorate, users), rounds));
-  const earlier = await measureFeatures(population('released', released, sizes.at(-1)), rounds);
+  const populations = [
+    population('released', released, sizes.at(-1)),
+    ...sizes.map((users) => population(`users${users}`, quorate, users)),
+  ].map((each, at) => ({ ...each, portOffset: 100 * at }));
+  const [earlier = {}, ...measured] = await measureFeatures(populations, rounds);
   const byHand = await compareWithHand(population('three', quorate, 3, 3), rounds);
   const installer: Comparison = [
     'deploy --script',
@@ -78,7 +80,7 @@ export async function measureToolkit({ folder, sizes, rounds, ...shape }: Toolki
     await measureInstaller(released, join(folder, 'released-server'), rounds),
   ];
   const batches = await measureBatches(population('batches', quorate, sizes.at(-1)), rounds);
-  const starts = await compareStarts(population('starts', quorate, 3, 3), released, rounds);
+  const starts = await compareStarts(population('starts', quorate, 3, 3), released, 5 * rounds);
   const tables = [
     growthTable(sizes, measured, earlier),
     comparisonTable('by hand', byHand),
