@@ -212,6 +212,15 @@ export interface LocalMembers extends StartableMembers {
   stopRemoved(session: Session, member: string): Promise<string | undefined>;
 }
 
+export interface HostPrograms {
+  /** The version of the hosts' Node.js, for a recovery in which no host is left to copy it from. */
+  readonly node?: string;
+  /** The version of Quorate in the same release. */
+  readonly quorate?: string;
+  /** Maps the ids of the releases that `--program` has named to the version of the Quorate that installed them. */
+  readonly chosen?: Readonly<Record<string, string>>;
+}
+
 /** Units or static pods on hosts that Quorate logs in to. */
 export interface SshMembers extends StartableMembers {
   readonly kind: 'ssh';
@@ -220,6 +229,8 @@ export interface SshMembers extends StartableMembers {
   deployedInstance(dirState: DirState): Promise<string | undefined>;
   /** Maps each member's name to the version of etcd or Quorate that its host had when it was last reached. */
   releases(dirState: DirState): Promise<ReadonlyMap<string, string>>;
+  /** Returns what DIR has recorded about Quorate's programs on the hosts. */
+  programs(dirState: DirState): Promise<HostPrograms>;
   /** Finds which of these members stay down because their data is gone. Skips hosts whose login would prompt. */
   findLostData(session: Session, members: readonly Member[]): Promise<readonly MemberFault[]>;
   /** Finds which of these members have Debian's etcd package on their host. Skips hosts whose login would prompt. */

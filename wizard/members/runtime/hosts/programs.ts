@@ -6,19 +6,15 @@ import { StateSection } from '../../../dir/state.ts';
 import { version } from '../../../version.ts';
 import type { Release } from '../../packaging/release.ts';
 import { isStillChosen } from '../../packaging/reuse.ts';
+import type { HostPrograms } from '../runtime.ts';
 
 const programsSchema = z.object({
-  /** The version of the hosts' Node.js, for a recovery in which no host is left to copy it from. */
   node: z.string().exactOptional(),
-  /** The version of Quorate in the same release. */
   quorate: z.string().exactOptional(),
-  /** Maps the ids of the releases that `--program` has named to the version of the Quorate that installed them. */
   chosen: z.record(z.string(), z.string()).exactOptional(),
 });
 
 const section = new StateSection('programs', programsSchema);
-
-export type HostPrograms = z.infer<typeof programsSchema>;
 
 export const readPrograms = async (dirState: DirState): Promise<HostPrograms> => (await section.read(dirState)) ?? {};
 

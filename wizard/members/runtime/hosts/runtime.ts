@@ -18,6 +18,7 @@ import {
   isDeployed,
   pendingHostChanges,
 } from './deployed.ts';
+import { readPrograms } from './programs.ts';
 
 const textsOf = (layout: HostLayout): RuntimeTexts => ({
   start: command('deploy'),
@@ -89,6 +90,7 @@ const driverOf = (plan: Plan, layout: HostLayout): SshMembers => ({
   },
   deployedInstance: async (dirState) => (await deployedInstanceSuffix(dirState))?.slice(1),
   releases: deployedReleases,
+  programs: readPrograms,
 });
 
 /** Members on hosts that Quorate logs in to. */
