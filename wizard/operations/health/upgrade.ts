@@ -20,9 +20,10 @@ function findEarlierPrograms({ plan, cluster, programs = {} }: Health): readonly
 }
 
 function replacementSteps(health: Health, needsApply: boolean): readonly NextStep[] {
-  if (health.manager === 'ssh') return applyLive;
-  const hint = replacementHint(health) ?? [{ command: ['restart'] }];
-  return [...(needsApply ? applyLive : []), ...(typeof hint === 'string' ? [{ text: hint }] : hint)];
+  const hint = replacementHint(health);
+  // Where the hint is a deployment, `apply` includes it.
+  if (typeof hint === 'object') return applyLive;
+  return [...(needsApply ? applyLive : []), hint === undefined ? { command: ['restart'] } : { text: hint }];
 }
 
 const portalStep: NextStep = {

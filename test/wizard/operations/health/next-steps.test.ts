@@ -196,6 +196,13 @@ const upgrades: Record<string, [Partial<Health>, string[]]> = {
   ],
 };
 
+test('pods with their own image are upgraded by a new image, also over SSH', (t) => {
+  const cluster = { name: 'demo', engine: 'included', run: 'static-pod', image: 'quorate:old' } as const;
+  const health = { ...settled, ...onServers, plan: { ...settled.plan, cluster }, cluster: earlierMember };
+  const found = findProblems(health, new Date()).find(({ code }) => code === 'upgrade-unfinished');
+  t.regex(found?.hint ?? '', /^build an image/);
+});
+
 for (const [title, [state, expected]] of Object.entries(upgrades))
   test(`what remains of an upgrade: ${title}`, (t) => {
     const problems = findProblems({ ...settled, ...state }, new Date());
