@@ -10,8 +10,8 @@ import { stopAllMembers } from '../../wizard/members/runtime/local/member-proces
 import { stopBackgroundPortal } from '../../wizard/operations/portal/background.ts';
 import { HandMadeCluster } from '../lifecycle/adopted/hand-made.ts';
 import type { Setup } from '../lifecycle/adopted/setup.ts';
+import { bootInstalledServers } from '../servers/installed.ts';
 import { programOf, withCommandHost } from '../servers/quorate.ts';
-import { bootServers } from '../servers/servers.ts';
 import { folderWithPlan } from '../servers/site.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import { plannedCluster } from '../support/local-cluster.ts';
@@ -141,7 +141,7 @@ export async function adoptedCluster(t: ExecutionContext, setup: Partial<Setup>)
 
 /** Three hosts with etcd, of which the last is powered off. */
 export async function clusterWithHostDown(t: ExecutionContext): Promise<Omit<State, 'reset'>> {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const network = withCommandHost(t, booted);
   const { dir } = await folderWithPlan(t, network, { engine: 'etcd' });
   const run = await runnerIn(temporaryFolder(t), dir, network.runCommand);

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { LocalSite } from '../lifecycle/local-site.ts';
 import type { CommandLine, Output } from '../lifecycle/processes.ts';
-import { bootServers, type Server } from '../servers/boot.ts';
+import type { Server } from '../servers/boot.ts';
+import { bootInstalledServers } from '../servers/installed.ts';
 import { withCommandHost } from '../servers/quorate.ts';
 import { runHere } from '../support/quorate.ts';
 
@@ -37,7 +38,7 @@ export async function localSite(t: ExecutionContext, folder: string, hostCount: 
 }
 
 export async function serverSite(t: ExecutionContext, hostCount: number): Promise<Site> {
-  const booted = withCommandHost(t, await bootServers(t, hostCount));
+  const booted = withCommandHost(t, await bootInstalledServers(t, hostCount));
   const servers: readonly Server[] = booted.servers;
   return {
     kind: 'servers',

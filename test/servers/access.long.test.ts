@@ -1,10 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 
 onServers.test('deploy revokes what the plan has narrowed, and a renewal does not', async (t) => {
-  const booted = withCommandHost(t, await bootServers(t, 1));
+  const booted = withCommandHost(t, await bootInstalledServers(t, 1));
   const { dir, quorate, runOk } = await adminIn(t, booted);
   const plan = join(dir, 'quorate.yaml');
   await writeFile(

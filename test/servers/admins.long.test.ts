@@ -7,6 +7,7 @@ import { temporaryFolder } from '../support/folders.ts';
 import { execute } from '../support/programs.ts';
 import { main } from '../support/quorate.ts';
 import { commitOf090, releasedMain } from '../support/released.ts';
+import { bootInstalledServers } from './installed.ts';
 import { createAgeKey } from './pipeline.ts';
 import { adminAt, adminIn, programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
@@ -15,7 +16,7 @@ import { clientOf, folderWithPlan, refused } from './site.ts';
 onServers.serial(
   "upkeep survives a colleague's changes, and a removed administrator reads no later backup",
   async (t) => {
-    const booted = withCommandHost(t, await bootServers(t, 1));
+    const booted = withCommandHost(t, await bootInstalledServers(t, 1));
     const [host] = booted.servers;
     const createAdmin = async (name: string) => {
       const [identity, keyFile] = [await generateX25519Identity(), join(temporaryFolder(t), 'key.txt')];

@@ -169,11 +169,13 @@ class Container implements Server {
 /**
  * Boots `count` servers and waits until they are up. Call it in tests of `onServers`.
  * @param system - The root folder of their operating system.
+ * @param programs - A folder whose content they have in /opt.
  */
 export async function bootServers<Count extends number>(
   t: Pick<ExecutionContext, 'teardown'>,
   count: Count,
   system = '/',
+  programs = '',
 ): Promise<Servers<Count>> {
   const folder = temporaryFolder(t);
   await execute('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'key')]);
@@ -185,7 +187,7 @@ export async function bootServers<Count extends number>(
   checkSecretsAtEnd(t, () => servers.flatMap((server) => server.findExposedSecrets()));
   await Promise.all(
     servers.map(async (server, index) => {
-      await execute(...admin('sh', script, 'disk', folder, server.name, `${number(index)}`, system));
+      await execute(...admin('sh', script, 'disk', folder, server.name, `${number(index)}`, system, programs));
       await server.boot();
     }),
   );

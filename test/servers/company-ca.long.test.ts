@@ -5,15 +5,16 @@ import { bothEngines } from '../support/engines.ts';
 import { runEtcdctl } from '../support/etcdctl.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import { issueLeaf } from '../wizard/certificates/company-clients.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { clientOf, copyInstaller, folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(
     `a host trusts only the CAs of the cluster and the plan, and stays its own: ${engine}`,
     async (t) => {
-      const network = withCommandHost(t, await bootServers(t, 1));
+      const network = withCommandHost(t, await bootInstalledServers(t, 1));
       const [host] = network.servers;
       const admin = await folderWithPlan(t, network, { engine });
       const plan = join(admin.dir, 'quorate.yaml');

@@ -1,9 +1,9 @@
 #!/bin/sh
 # The containers of servers.ts, which says what they are for. Needs root.
 #   containers.sh network FOLDER          until stdin ends: a network namespace with a bridge, and FOLDER/disks in memory. Prints its process id.
-#   containers.sh disk FOLDER NAME NUMBER SYSTEM
+#   containers.sh disk FOLDER NAME NUMBER SYSTEM PROGRAMS
 #                                         makes the disk of a server with the addresses 10.78.0.NUMBER and fd78::NUMBER.
-#                                         SYSTEM is the root folder of its operating system.
+#                                         SYSTEM is the root folder of its operating system. PROGRAMS, unless empty, is that of /opt.
 #   containers.sh boot FOLDER NAME        runs the server until it is powered off
 #   containers.sh probe FOLDER            runs `true` in a container, to see whether this machine allows all that servers need
 # `disk` and `boot` run in the namespaces of `network`. When they end, mounts and network devices are gone with them.
@@ -78,7 +78,7 @@ probe() {
 
 # Below is the operating system, above it are the changes. A character device 0:0 hides what is below (kernel: overlayfs).
 disk() {
-  name=$1 number=$2 system=$3 disk=$folder/disks/$1
+  name=$1 number=$2 system=$3 programs=$4 disk=$folder/disks/$1
   mkdir -p "$disk/changes/etc/systemd" "$disk/changes/usr/bin" "$disk/changes/usr/lib/systemd/system" "$disk/work" "$disk/root"
   cd "$disk/changes"
   find "$system" -mindepth 1 -maxdepth 1 -printf '%f\n' | while read -r entry; do
@@ -93,6 +93,10 @@ disk() {
 
   cd "$disk/root"
   mkdir boot dev etc/default etc/init.d etc/systemd/system home media mnt opt proc run srv sys var usr/local usr/local/bin usr/local/sbin
+  if [ -n "$programs" ]; then
+    mkdir "$disk/opt-changes" "$disk/opt-work"
+    mount -t overlay overlay -o "lowerdir=$programs,upperdir=$disk/opt-changes,workdir=$disk/opt-work" opt
+  fi
   mkdir -m 1777 tmp
   mkdir -m 700 root root/.ssh
   cp "$folder/key.pub" root/.ssh/authorized_keys

@@ -2,12 +2,13 @@ import { spawn } from 'node:child_process';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminOf, programOf } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { underLoad } from './under-load.ts';
 
 onServers.test('the hosts of etcd close the watches of an ended grant, one member at a time', async (t) => {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const { servers, admin } = booted;
   const { dir, runOk } = await adminOf(t, booted, 'etcd');
   await appendFile(join(dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');

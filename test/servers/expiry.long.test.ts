@@ -13,6 +13,7 @@ import {
   servedCase,
   shortCa,
 } from '../wizard/certificates/expiry-cases.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually, nodeAddress, onKubernetes, startKubelet, startNode } from './node.ts';
 import { type AdminMachine, adminIn, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
@@ -38,7 +39,7 @@ const memberCases = (name: string) => [
 ];
 
 onServers.serial('every report names a certificate that is due, and its hint renews it: systemd', async (t) => {
-  const network = await bootServers(t, 1);
+  const network = await bootInstalledServers(t, 1);
   const [{ address }] = network.servers;
   const { site, runOk } = await oldSite(
     t,

@@ -3,14 +3,15 @@
 import { copyFile, cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually } from './node.ts';
 import { adminOf, programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 
 const engine = testEngine();
 
 onServers.serial(`recover repairs or explains accidents on a host: ${engine}`, async (t) => {
-  const booted = withCommandHost(t, await bootServers(t, 3));
+  const booted = withCommandHost(t, await bootInstalledServers(t, 3));
   const [, host] = booted.servers;
   const [unit, database] = engine === 'etcd' ? ['etcd', 'member/snap/db'] : ['quorate', 'store/data.mdb'];
   const data = `/var/lib/${unit}`;

@@ -2,14 +2,15 @@ import { existsSync } from 'node:fs';
 import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 
 onServers.serial(`${engine}: a host's backups are listed, restored by name, and preferred to older ones`, async (t) => {
-  const booted = await bootServers(t, 1);
+  const booted = await bootInstalledServers(t, 1);
   const [host] = booted.servers;
   const admin = await folderWithPlan(t, booted, { engine });
   const { dir, runOk, quorate } = admin;

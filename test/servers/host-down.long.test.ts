@@ -6,8 +6,9 @@ import { bothEngines, testEngine } from '../support/engines.ts';
 import { connectionFlags, kitIn } from '../support/etcdctl.ts';
 import { startProgram } from '../support/programs.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { type Admin, programOf } from './quorate.ts';
-import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { onServers, type Server, type Servers } from './servers.ts';
 import { clientOf, folderWithPlan, leavesSteps, refused, stateOf } from './site.ts';
 
 // etcd reads the revocation list from a copy on each host.
@@ -51,7 +52,7 @@ async function checkPendingEdits(t: ExecutionContext, booted: Servers<3>, admin:
 onServers.serial(
   `a revocation reaches the hosts that answer, and upkeep the one that was down: ${engine}`,
   async (t) => {
-    const booted = await bootServers(t, 3);
+    const booted = await bootInstalledServers(t, 3);
     const [h1, h2, h3] = booted.servers;
     const admin = await folderWithPlan(t, booted, { engine });
     const { dir, runOk, quorate } = admin;
@@ -107,7 +108,7 @@ const listKey = 'quorate/revocation-list/demo';
 
 for (const engine of bothEngines)
   onServers.serial(`a host that was down fetches the revocation list from the store: ${engine}`, async (t) => {
-    const booted = await bootServers(t, 3);
+    const booted = await bootInstalledServers(t, 3);
     const [h1, , h3] = booted.servers;
     const admin = await folderWithPlan(t, booted, { engine });
     const { dir, runOk, quorate } = admin;

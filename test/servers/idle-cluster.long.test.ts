@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { roundsOnIdleCluster } from '../support/aged-cluster.ts';
 import { execute } from '../support/programs.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 import { clientOf, folderWithPlan } from './site.ts';
@@ -12,7 +13,7 @@ import { clientOf, folderWithPlan } from './site.ts';
 const loseData = 'systemctl stop etcd; rm -r /var/lib/etcd/*';
 
 onServers.serial('a member of etcd joins a restored, idle cluster over SSH', async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootInstalledServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine: 'etcd' });
   const [, , h3] = network.servers;
   const snapshot = join(admin.dir, 'saved.db');

@@ -9,6 +9,7 @@ import { findDoctorErrors } from '../support/final-checks/doctor.ts';
 import { allowDoctorErrors } from '../support/final-checks/index.ts';
 import { flawedEtcd, nameEtcd } from '../support/flawed-etcd.ts';
 import { temporaryFolder } from '../support/folders.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually, type KubernetesNode, nodeAddress, onKubernetes, startNode, whileWriting } from './node.ts';
 import { type Admin, adminIn, adminOf } from './quorate.ts';
 import { bootServers } from './servers.ts';
@@ -97,7 +98,7 @@ onKubernetes.serial("kubeadm's etcd is backed up, renewed and restored in its ow
 });
 
 onKubernetes.serial(`an API server keeps serving through renewal, CA rotation and restore: ${engine}`, async (t) => {
-  const servers = await bootServers(t, 3);
+  const servers = await bootInstalledServers(t, 3);
   const node = await startNode(t, servers);
   const admin = await adminOf(t, servers, engine);
   const { dir, quorate, runOk } = admin;

@@ -10,9 +10,10 @@ import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
 import { main } from '../support/quorate.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually } from './node.ts';
 import { type Admin, programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers, type Server, type Servers } from './servers.ts';
+import { onServers, type Server, type Servers } from './servers.ts';
 import { folderWithPlan, refused, writeMemberFiles } from './site.ts';
 
 interface Site {
@@ -122,7 +123,7 @@ async function awaitHealth({ network }: Site): Promise<void> {
 const engine = testEngine('etcd');
 
 onServers.serial(`apply changes on the hosts exactly what it lists: ${engine}`, async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootInstalledServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine });
   const site = { network, admin, unit: serviceName({ engine }) };
   const file = join(admin.dir, 'quorate.yaml');

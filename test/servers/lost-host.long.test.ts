@@ -5,8 +5,9 @@ import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { type Admin, programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers, type Server } from './servers.ts';
+import { onServers, type Server } from './servers.ts';
 import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
@@ -29,7 +30,7 @@ const unit = serviceName({ engine });
 
 onServers.serial(`${engine}: with the former leader's host off, recover finds a current backup`, async (t) => {
   endsBroken(t, "the second cluster's data is gone");
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootInstalledServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine });
   await appendFile(join(admin.dir, 'quorate.yaml'), 'upkeep: { onHosts: true }\n');
   await admin.runOk('apply', '--live', '--yes', ...programOf(engine));
@@ -57,7 +58,7 @@ onServers.serial(`${engine}: with the former leader's host off, recover finds a 
 });
 
 onServers.serial(`${engine}: without SSH, status and recover lead to the backup on a surviving host`, async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 4));
+  const network = withCommandHost(t, await bootInstalledServers(t, 4));
   const [h1, h2, h3, spare] = network.servers;
   const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
   const { dir, runOk, quorate } = admin;

@@ -7,14 +7,15 @@ import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import '../support/restore-environment.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { createAgeKey, createRepository, planJob, serveEtcd } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
-import { bootServers, onServersWith } from './servers.ts';
+import { onServersWith } from './servers.ts';
 import { clientOf } from './site.ts';
 import { underLoad } from './under-load.ts';
 
 async function install(t: ExecutionContext, engine: EngineName) {
-  const network = withCommandHost(t, await bootServers(t, 5));
+  const network = withCommandHost(t, await bootInstalledServers(t, 5));
   const versions = engine === 'etcd' ? await serveEtcd(t, network, [binaryOf('3.5'), binaryOf('3.6')]) : [];
   const repository = await createRepository(t, network);
   const [kim, jobKey] = [await repository.clone('kim'), await createAgeKey(t, 'ci')];

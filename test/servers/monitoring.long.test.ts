@@ -5,8 +5,9 @@ import { quoteShell } from '#templates';
 import { testEngine } from '../support/engines.ts';
 import { acceptEtcd } from '../support/flawed-etcd.ts';
 import { eventually } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn, programOf } from './quorate.ts';
-import { bootServers, onServersWith } from './servers.ts';
+import { onServersWith } from './servers.ts';
 import { clientOf } from './site.ts';
 
 const engine = testEngine();
@@ -24,7 +25,7 @@ interface Rule {
 onServersWith('prometheus', 'prometheus-node-exporter').serial(
   `${engine}: without the administrator's machine, a default cluster has no alert and no empty panel`,
   async (t) => {
-    const booted = await bootServers(t, 3);
+    const booted = await bootInstalledServers(t, 3);
     const { servers } = booted;
     const [monitor] = servers;
     for (const host of servers)

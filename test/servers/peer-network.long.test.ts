@@ -4,6 +4,7 @@ import type { ExecutionContext } from 'ava';
 import { testEngine } from '../support/engines.ts';
 import { execute } from '../support/programs.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { type Admin, programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.ts';
 import { clientOf, folderWithPlan, refused, stateOf } from './site.ts';
@@ -51,7 +52,7 @@ async function peerUrls(
 onServersWith('nft').serial(
   `${engine}: a cluster works with its peer port blocked on the client network`,
   async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 4));
+    const network = withCommandHost(t, await bootInstalledServers(t, 4));
     const [h1, h2, h3, h4] = network.servers;
     const admin = await folderWithPlan(t, { ...network, servers: [h1, h2, h3] }, { engine });
     const { runOk, quorate } = admin;
@@ -83,7 +84,7 @@ onServersWith('nft').serial(
 );
 
 onServersWith('nft').serial(`${engine}: all members move to another network, or the move is refused`, async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 4));
+  const network = withCommandHost(t, await bootInstalledServers(t, 4));
   const [h1, h2, h3, h4] = network.servers;
   const hosts = [h1, h2, h3];
   const admin = await folderWithPlan(t, { ...network, servers: hosts }, { engine });

@@ -3,15 +3,16 @@
 import { writeFile } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { temporaryFolder } from '../support/folders.ts';
+import { bootInstalledServers } from './installed.ts';
 import { createAgeKey, createRepository, planJob, revokeAndCommit } from './pipeline.ts';
 import { withCommandHost } from './quorate.ts';
-import { bootServers, onServersWith } from './servers.ts';
+import { onServersWith } from './servers.ts';
 import { clientOf, stateOf } from './site.ts';
 
 const { serial: test } = onServersWith('git', 'etcdctl');
 
 test('two administrators and a job take turns, and no change is undone', async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 1));
+  const network = withCommandHost(t, await bootInstalledServers(t, 1));
   const { servers } = network;
   const [h1] = servers;
   const repository = await createRepository(t, network);

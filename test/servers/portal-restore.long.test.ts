@@ -1,11 +1,12 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 
 onServers.test('a portal beside a member knows after a restore who was removed, and who joined', async (t) => {
-  const booted = withCommandHost(t, await bootServers(t, 1));
+  const booted = withCommandHost(t, await bootInstalledServers(t, 1));
   const [h1] = booted.servers;
   const { dir, quorate, runOk } = await adminIn(t, booted);
   await writeFile(

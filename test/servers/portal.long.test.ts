@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
 import { engineText } from '../support/flawed-etcd.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn, adminOf, programOf } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 
 const engine = testEngine();
 
 onServers.serial(`deploy runs the portal beside a member, moves it, and removes it: ${engine}`, async (t) => {
-  const servers = await bootServers(t, 3);
+  const servers = await bootInstalledServers(t, 3);
   const { dir, quorate, runOk } = await adminOf(t, servers, engine);
   const [h1, h2] = servers.servers;
   await runOk('deploy', '--yes', ...programOf(engine));
@@ -51,7 +52,7 @@ onServers.serial(`deploy runs the portal beside a member, moves it, and removes 
 // Nobody signs in, so the provider need not run. Without a warning, the running portal has reported the plan's
 // settings.
 onServers.serial(`apply uploads the portal's settings, and restarts no member: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 1);
+  const booted = await bootInstalledServers(t, 1);
   const [h1] = booted.servers;
   const { dir, quorate, runOk } = await adminIn(t, booted);
   const plan = join(dir, 'quorate.yaml');

@@ -3,10 +3,11 @@
 import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually } from './node.ts';
 import { adminOf, programOf } from './quorate.ts';
 import { fromRunbook } from './runbook.ts';
-import { bootServers, onServers, type Server } from './servers.ts';
+import { onServers, type Server } from './servers.ts';
 
 const engine = testEngine();
 
@@ -26,7 +27,7 @@ async function readdress(server: Server, subnet: number, sshConfig: string): Pro
 const unit = engine === 'etcd' ? 'etcd' : 'quorate';
 
 onServers.serial(`hosts at new addresses keep their data, in one command: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const { servers, sshConfig } = booted;
   const { dir, quorate, runOk } = await adminOf(t, booted, engine);
   await runOk('deploy', '--yes', ...programOf(engine));
@@ -53,7 +54,7 @@ onServers.serial(`hosts at new addresses keep their data, in one command: ${engi
 });
 
 onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const [, h2] = booted.servers;
   const { quorate, runOk } = await adminOf(t, booted, engine);
   const data = `/var/lib/${unit}`;
@@ -79,7 +80,7 @@ onServers.serial(`a full disk is named, and its data is kept: ${engine}`, async 
 });
 
 onServers.serial('hosts that return after a restore are reported, and recover stops them', async (t) => {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const [, h2, h3] = booted.servers;
   const { dir, quorate, runOk } = await adminOf(t, booted, 'etcd');
   await runOk('deploy', '--yes', ...programOf('etcd'));

@@ -15,6 +15,7 @@ import { temporaryFolder } from '../support/folders.ts';
 import { execute } from '../support/programs.ts';
 import { recordPlan } from '../support/record.ts';
 import { testWorkspace } from '../support/workspace.ts';
+import { bootInstalledServers } from './installed.ts';
 import { eventually } from './node.ts';
 import { adminAt, adminOf, programOf } from './quorate.ts';
 import { fromRunbook } from './runbook.ts';
@@ -47,7 +48,7 @@ const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> 
 onServers.test(
   `two of three hosts are replaced in one command, and do no harm when they return: ${engine}`,
   async (t) => {
-    const booted = await bootServers(t, 5);
+    const booted = await bootInstalledServers(t, 5);
     const [h1, h2, h3, h4, h5] = booted.servers;
     const { dir, quorate, runOk } = await adminOf(t, firstThree(booted), engine);
     await runOk('deploy', '--yes', ...programOf(engine));
@@ -82,7 +83,7 @@ onServers.test(
 );
 
 onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 5);
+  const booted = await bootInstalledServers(t, 5);
   const [h1, h2, h3, h4] = booted.servers;
   const { dir, quorate, runOk } = await adminOf(t, firstThree(booted), engine);
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';

@@ -3,13 +3,14 @@ import { join } from 'node:path';
 import { bothEngines } from '../support/engines.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 import { clientOf, folderWithPlan, writeMemberFiles } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: restart keeps the quorum over SSH, and applies no edit`, async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 3));
+    const network = withCommandHost(t, await bootInstalledServers(t, 3));
     const admin = await folderWithPlan(t, network, { engine });
     const { servers } = network;
     const [h1, , h3] = servers;

@@ -1,13 +1,14 @@
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { bothEngines } from '../support/engines.ts';
 import { restoreAfterAccessHasEnded } from '../wizard/operations/restore/ended-access.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: a restore on hosts revives no access, and no watch misses a write`, async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 3));
+    const network = withCommandHost(t, await bootInstalledServers(t, 3));
     const { dir, runOk, quorate } = await folderWithPlan(t, network, { engine });
     const unit = serviceName({ engine });
     await runOk('apply', '--live', '--yes', ...programOf(engine));

@@ -5,15 +5,16 @@ import { isAllowed } from '../support/etcdctl.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import { certificateAt, type KitCopy, kitIn } from '../support/kit-copies.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminOf, programOf } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 
 const engine = testEngine();
 
 onServers.test(
   `copies of kits work throughout a rotation with new keys, also with a host down: ${engine}`,
   async (t) => {
-    const { servers, ...machines } = await bootServers(t, 3);
+    const { servers, ...machines } = await bootInstalledServers(t, 3);
     const { dir, quorate, runOk } = await adminOf(t, { servers, ...machines }, engine);
     const copyKit = async (user: string): Promise<KitCopy> => {
       const folder = temporaryFolder(t);

@@ -5,6 +5,7 @@ import type { ExecutionContext } from 'ava';
 import which from 'which';
 import { quoteShell } from '#templates';
 import { execute } from '../support/programs.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn, withCommandHost } from './quorate.ts';
 import { bootServers, onServersWith, type Server, type Servers } from './servers.ts';
 import { installQuorate } from './workstation.ts';
@@ -36,7 +37,7 @@ const denyLinger = (machine: Server): Promise<string> => machine.run('systemctl 
 
 /** A portal on one server, and another server for its users. */
 async function portalAndMachine(t: ExecutionContext) {
-  const booted = withCommandHost(t, await bootServers(t, 2));
+  const booted = withCommandHost(t, await bootInstalledServers(t, 2));
   const [host, machine] = booted.servers;
   const { dir, quorate, runOk } = await adminIn(t, booted);
   await writeFile(

@@ -20,6 +20,8 @@ import { bootTimeoutMs, script } from './boot.ts';
 // /opt, /home and /var. It reaches the other servers and the admin's machine (10.78.0.1), and nothing else. All of them
 // know the names h1, h2, … and, for IPv6 only, h1-ipv6, … `ssh admin@h1` signs in a user who may use sudo. Disks are in
 // memory. Everything is gone after the test, also when its process was killed.
+//
+// A journey that deploys over SSH, and is not about installing, upgrading or uninstalling, uses `bootInstalledServers`.
 
 export { bootServers, type Server, type Servers } from './boot.ts';
 

@@ -1,8 +1,9 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
+import { bootInstalledServers } from './installed.ts';
 import { type Admin, programOf } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { clientOf, folderWithPlan, refused, writeMemberFiles } from './site.ts';
 
 const engine = testEngine();
@@ -13,7 +14,7 @@ async function editPlan({ dir }: Admin, from: string, to: string): Promise<void>
 }
 
 onServers.serial(`two clusters share hosts, and a renewal rolls out no setting: ${engine}`, async (t) => {
-  const booted = await bootServers(t, 3);
+  const booted = await bootInstalledServers(t, 3);
   const [h1] = booted.servers;
   const deploy = ['deploy', '--yes', ...programOf(engine)];
   const service = engine === 'etcd' ? 'etcd' : 'quorate';

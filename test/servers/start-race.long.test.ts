@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
 import { shared } from '../support/shared-fixture.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminAt, programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { clientOf, folderWithPlan } from './site.ts';
 
 const engine = testEngine();
@@ -26,7 +27,7 @@ exec /usr/bin/systemctl "$@"
 `;
 
 const siteOf = shared(async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 1));
+  const network = withCommandHost(t, await bootInstalledServers(t, 1));
   const admin = await folderWithPlan(t, network, { engine });
   await admin.runOk('deploy', '--yes', ...programOf(engine));
   return { network, host: network.servers[0], dir: admin.dir };

@@ -4,13 +4,14 @@ import { bothEngines } from '../support/engines.ts';
 import { etcdctlFor, kitIn } from '../support/etcdctl.ts';
 import { recoverFromLaggingSurvivor } from '../wizard/operations/recovery/survivor.ts';
 import { undoLine } from '../wizard/operations/restore/undo.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServers } from './servers.ts';
+import { onServers } from './servers.ts';
 import { folderWithPlan } from './site.ts';
 
 for (const engine of bothEngines)
   onServers.serial(`${engine}: neither a survivor nor a restore of stopped hosts revives access`, async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 3));
+    const network = withCommandHost(t, await bootInstalledServers(t, 3));
     const [h1, h2, h3] = network.servers;
     const { dir, runOk, quorate } = await folderWithPlan(t, network, { engine });
     const unit = serviceName({ engine });

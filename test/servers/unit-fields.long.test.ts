@@ -6,6 +6,7 @@ import { testEngine } from '../support/engines.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import { nameEtcd, versionOfEtcd } from '../support/flawed-etcd.ts';
 import { until } from '../support/wait.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
 import { bootServers, onServers, type Server, type Servers } from './servers.ts';
 import { clientOf, folderWithPlan } from './site.ts';
@@ -48,7 +49,7 @@ const tuning = `systemd: { Unit: { After: [time-sync.target] }, Service: { Type:
 const unit = serviceName({ engine });
 
 onServers.serial(`a unit is ready when its member listens, and has the plan's directives: ${engine}`, async (t) => {
-  const { network, admin, setFields } = await createSite(t, engine, await bootServers(t, 1));
+  const { network, admin, setFields } = await createSite(t, engine, await bootInstalledServers(t, 1));
   const [host] = network.servers;
   const connectsAtBoot = async (): Promise<void> => {
     await host.stop();
@@ -89,7 +90,7 @@ onServers.serial(`a unit is ready when its member listens, and has the plan's di
 
 onServers.serial(`the first of three members starts alone, and a removed one stays down: ${engine}`, async (t) => {
   endsBroken(t, 'm3 is removed by hand');
-  const { network, admin } = await createSite(t, engine, await bootServers(t, 3));
+  const { network, admin } = await createSite(t, engine, await bootInstalledServers(t, 3));
   const [h1, h2, h3] = network.servers;
   await admin.runOk('deploy', '--yes', ...programOf(engine));
   await Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}`)));

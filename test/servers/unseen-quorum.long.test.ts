@@ -2,15 +2,16 @@
 
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
+import { bootInstalledServers } from './installed.ts';
 import { programOf, withCommandHost } from './quorate.ts';
-import { bootServers, onServersWith } from './servers.ts';
+import { onServersWith } from './servers.ts';
 import { clientOf, folderWithPlan, refused } from './site.ts';
 
 const engine = testEngine();
 const unit = serviceName({ engine });
 
 onServersWith('iptables').serial(`only members that have no quorum are restarted together: ${engine}`, async (t) => {
-  const network = withCommandHost(t, await bootServers(t, 3));
+  const network = withCommandHost(t, await bootInstalledServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine });
   const onAllHosts = (line: string) => Promise.all(network.servers.map((host) => host.run(line)));
   const readInvocations = () => onAllHosts(`systemctl show -P InvocationID ${unit}`);

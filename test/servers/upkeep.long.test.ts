@@ -6,10 +6,11 @@ import { execute } from '../support/programs.ts';
 import { main } from '../support/quorate.ts';
 import { writeState } from '../support/state.ts';
 import { eventually } from '../support/wait.ts';
-import { bootServers, onServers, type Server } from './servers.ts';
+import { bootInstalledServers } from './installed.ts';
+import { onServers, type Server } from './servers.ts';
 
 onServers.test('renewed certificates reach hosts or are reported, and a timer saves backups', async (t) => {
-  const { servers, sshConfig, admin } = await bootServers(t, 1);
+  const { servers, sshConfig, admin } = await bootInstalledServers(t, 1);
   const [server] = servers;
   const { address } = server;
   const dir = temporaryFolder(t);
