@@ -11,6 +11,9 @@ import { withTemporaryFolder } from '../../util/resources.ts';
 /** GitHub Actions kills a cancelled job after 10 s, whether or not it has cleaned up. */
 const cancellationMs = 5_000;
 
+/** A runner's shell may end with SIGHUP, which by default ends a process without its cleanup. */
+const cancelJob = (): boolean => process.kill(process.pid, 'SIGTERM');
+
 /**
  * Runs `work` with an empty DIR, and deletes that afterwards, also if the process is forced to exit. If a cancelled
  * command does not end soon, DIR's keys are deleted meanwhile: it stores no further copy anyway.
@@ -31,7 +34,7 @@ export function withJobDir<Result>(
     const onAbort = (): void => {
       timer = setTimeout(removeKeys, cancellationMs);
     };
-    process.once('exit', onExit);
+    process.once('exit', onExit).on('SIGHUP', cancelJob);
     signal.addEventListener('abort', onAbort, { once: true });
     try {
       await ensureFolder(dir);
@@ -39,7 +42,7 @@ export function withJobDir<Result>(
     } finally {
       clearTimeout(timer);
       signal.removeEventListener('abort', onAbort);
-      process.off('exit', onExit);
+      process.off('exit', onExit).off('SIGHUP', cancelJob);
     }
   });
 }

@@ -9,8 +9,9 @@ import { exitCodes } from '../../../../../wizard/util/errors/errors.ts';
 import { isAllowed, kitIn } from '../../../../support/etcdctl.ts';
 import { temporaryFolder } from '../../../../support/folders.ts';
 import { plannedCluster } from '../../../../support/local-cluster.ts';
-import { runHere } from '../../../../support/quorate.ts';
+import { runHere, start } from '../../../../support/quorate.ts';
 import { requires } from '../../../../support/required-tools.ts';
+import { until } from '../../../../support/wait.ts';
 
 async function createKey(t: ExecutionContext) {
   const [identity, file] = [await generateIdentity(), join(temporaryFolder(t), 'key.txt')];
@@ -42,6 +43,28 @@ test('a job refuses bad input before it contacts a host', async (t) => {
   }
   t.regex((await runHere(['plan', '--base', unshared, '--plan', shared])).stdout, /admin ci/);
 });
+
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
+  test(`a job deletes its DIR after ${signal}`, async (t) => {
+    const [folder, scratch, key] = [temporaryFolder(t), temporaryFolder(t), await createKey(t)];
+    const [plan, connecting] = [join(folder, 'quorate.yaml'), join(folder, 'connecting')];
+    writeFileSync(key.file, `# SHA256:${'a'.repeat(43)}\n`, { flag: 'a' });
+    writeFileSync(join(folder, 'ssh.conf'), `ProxyCommand sh -c 'touch ${connecting}; cat >/dev/null'\n`);
+    writeFileSync(
+      plan,
+      `version: 1
+cluster: { name: demo, run: systemd, ssh: { config: ssh.conf } }
+members: [{ name: m1, host: 10.0.0.1 }]
+admins: [{ name: ci, key: ${key.recipient} }]
+`,
+    );
+    const job = start(['plan', '--plan', plan, '--identity', key.file], '', { TMPDIR: scratch });
+    await until('the login', () => existsSync(connecting));
+    t.notDeepEqual(readdirSync(scratch), []);
+    job.kill(signal);
+    t.like(await job.ended, { code: exitCodes.cancelled });
+    t.deepEqual(readdirSync(scratch), []);
+  });
 
 requires('etcdctl').test("--kits writes a kit that only its recipient's key opens", async (t) => {
   const cluster = await plannedCluster(t, { engine: 'included' });
