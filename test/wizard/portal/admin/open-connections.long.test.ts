@@ -60,6 +60,7 @@ requires('chromium', 'etcd', 'etcdctl', 'openssl').test(
         return warning.test(stdout + stderr);
       };
       t.true(await isInStatus(), name);
+      if (end === passEndDate) t.like(await cluster.run(['status']), { code: 1 });
       t.regex(await textOf(name), shown);
       t.regex(await alertsOf(page), warning);
 

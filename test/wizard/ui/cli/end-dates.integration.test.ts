@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
 import { openCluster } from '../../../../wizard/index.ts';
+import { stopBackgroundPortal } from '../../../../wizard/operations/portal/background.ts';
 import { withUserFields } from '../../../../wizard/plan/edit-text.ts';
 import { etcdctlFor, isAllowed, kitIn } from '../../../support/etcdctl.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
 import { handMadeEtcd } from '../../../support/hand-made-etcd.ts';
+import { freePort } from '../../../support/ports.ts';
 import { prepared } from '../../../support/prepared-cluster.ts';
 import { execute } from '../../../support/programs.ts';
 import { runHere } from '../../../support/quorate.ts';
@@ -144,6 +146,23 @@ test('on an external etcd, access ends with the certificate, and what that canno
   await runOk('user add eve --role app');
   await isRefused(t, onDir('user grant old app --until 1d'), issued);
   t.regex(await runOk('status'), /the end date of old can't be enforced/);
+});
+
+test('status fails before a date while the portal that enforces it is down, and its hint starts it', async (t) => {
+  const { dir, onDir, runOk, adopt } = await adoptedEtcd(t);
+  await adopt('--external');
+  await runOk(`apply --yes --set portal.host=127.0.0.1 --set portal.port=${await freePort()}`);
+  t.teardown(() => stopBackgroundPortal(dir));
+  await stopBackgroundPortal(dir);
+  await runOk('status');
+  await runOk('portal --detach');
+  await runOk('user add kim --role app --until 1h');
+  await stopBackgroundPortal(dir);
+  const { code, stderr } = await runHere(onDir('status'));
+  t.is(code, 1);
+  t.regex(stderr, /does not respond, so the access of kim may not end\n.*quorate portal --detach/s);
+  await runOk('portal --detach');
+  await runOk('status');
 });
 
 test('an end date is refused for local members that Quorate has not taken over', async (t) => {
