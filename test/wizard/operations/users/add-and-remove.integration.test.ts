@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
@@ -253,6 +253,14 @@ test('several users are added at once, each with a packed kit', async (t) => {
   const refused = await cluster.run(['user', 'add', 'kim', 'ca', '--role', 'writer']);
   t.is(refused.code, 1);
   t.false(readFileSync(cluster.at('quorate.yaml'), 'utf8').includes('kim'), 'none is added when one is refused');
+
+  const [list, sent] = [join(kits, 'people.csv'), readFileSync(join(kits, 'ann.kit'))];
+  writeFileSync(list, 'name,role\nann,writer\nlee,writer\n');
+  const longer = await cluster.run(['user', 'add', '--from', list, '--pack', kits]);
+  t.is(longer.code, 0, longer.stderr);
+  t.regex(longer.stderr, /kept the packed kit of ann;/);
+  t.deepEqual(longer.stderr.match(/^send \S+ to \w+/gm), [`send ${join(kits, 'lee.kit')} to lee`]);
+  t.deepEqual(readFileSync(join(kits, 'ann.kit')), sent);
 });
 
 test('a user under a YAML merge key is revoked, and taken out of the plan', async (t) => {

@@ -126,7 +126,9 @@ function checkResultingAccess(
   const { terminal } = context;
   for (const { name, reason } of skipped) terminal.warn(`not invited: ${name} ${reason}`);
   if (skipped.length > 0)
-    terminal.hint(`to do it on purpose: ${command('invite NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`);
+    terminal.hint(
+      `to invite or change such a user: ${command('invite NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`,
+    );
   reportDifference(terminal, changesOfExistingUsers(invitations));
   const withRoles = new Set(invitees.filter(givesAccess).map(({ name }) => name));
   for (const each of invited.filter(({ name }) => withRoles.has(name))) warnOfNamesake(context, before, each);

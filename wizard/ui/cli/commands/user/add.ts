@@ -10,7 +10,15 @@ import { readPasswordOfNewUser } from '../../given-password.ts';
 import type { CommandResult } from '../../result.ts';
 import { shorteningPrompt } from '../resulting-access.ts';
 import { addedJson, summarizeAdded } from './added.ts';
-import { kitPathsOf, type Packs, packKits, requireNewFiles, sayPassphrases, suggestHandOut } from './hand-out.ts';
+import {
+  kitPathsOf,
+  type Packs,
+  packKits,
+  requireNewFiles,
+  sayPassphrases,
+  suggestHandOut,
+  withoutEarlierPacks,
+} from './hand-out.ts';
 import { parseRequest, refuseMixedOptions } from './requested-access.ts';
 
 export async function userAddCommand(context: Context, given: Options<'user add'>): Promise<CommandResult> {
@@ -24,15 +32,16 @@ export async function userAddCommand(context: Context, given: Options<'user add'
   for (const { name, reason } of skipped) terminal.warn(`skipped: ${name} ${reason}`);
   if (skipped.length > 0)
     terminal.hint(
-      `to do it on purpose: ${command('user add NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`,
+      `to add or change such a user: ${command('user add NAME --role ROLE')}, or ${command('user grant NAME ROLE')}`,
     );
   if (names.length === 0)
     return { json: () => ({ users: [], skipped }), summary: { headline: 'no user was added', isDone: false } };
   const isAlone = names.length === 1 && given.from === undefined;
-  const packs = packsOf(names, given.pack, isAlone);
+  const before = await reopenWorkspace(context);
+  const allPacks = packsOf(names, given.pack, isAlone);
+  const packs = given.from === undefined ? allPacks : await withoutEarlierPacks(before, allPacks);
   await requireNewFiles(packs.values(), '--pack');
   const password = given.passwordStdin === true ? await readPasswordOfNewUser(context, names) : given.password === true;
-  const before = await reopenWorkspace(context);
   terminal.holdMessages();
   const result = await addUsers(
     before,

@@ -5,9 +5,11 @@ import { checkFreeSpace, ensureFolder, PkiError, pathExists } from '#pki';
 import { quoteShellIfNeeded } from '#templates';
 import { allowsPortal } from '../../../../certificates/plan-edits.ts';
 import { kitFolder } from '../../../../dir/layout.ts';
+import type { Workspace } from '../../../../members/workspace.ts';
 import type { AddedUsers } from '../../../../operations/users/add.ts';
 import { isFilesOnly } from '../../../../plan/plan.ts';
 import { command } from '../../../../util/errors/hints.ts';
+import { formatNames } from '../../../../util/format.ts';
 import type { Context } from '../../command.ts';
 import { kitExampleLines } from '../next-lines.ts';
 
@@ -26,11 +28,23 @@ export async function requireNewFiles(files: Iterable<string>, option: string): 
     if (await pathExists(path))
       throw new PkiError('file-exists', `${path} already exists`, {
         path,
-        hint: `use another file name with ${option}`,
+        hint: `use another path with ${option}`,
       });
     await ensureFolder(dirname(path));
     await checkFreeSpace(path, 1);
   }
+}
+
+/** A list may be added again with more rows. Its earlier users then keep their files, which they may have got already. */
+export async function withoutEarlierPacks({ plan, report }: Workspace, packs: Packs): Promise<Packs> {
+  const earlier = new Set<string>();
+  for (const { name } of plan.access.users)
+    if (packs.has(name) && (await pathExists(packs.get(name) ?? ''))) earlier.add(name);
+  if (earlier.size > 0)
+    report.say(
+      `kept the packed ${earlier.size === 1 ? 'kit' : 'kits'} of ${formatNames([...earlier])}; to get a new file and passphrase, delete the old file, and repeat this command`,
+    );
+  return new Map([...packs].filter(([name]) => !earlier.has(name)));
 }
 
 /** Writes each kit as an encrypted file, and returns the passphrases by user name. */
@@ -43,7 +57,8 @@ export async function packKits({ dir }: Context, packs: Packs): Promise<Readonly
 export function sayPassphrases({ terminal }: Context, passphrases: ReadonlyMap<string, string>): void {
   for (const [name, passphrase] of passphrases)
     terminal.say(`passphrase of ${passphrases.size === 1 ? 'the packed kit' : `${name}.kit`}: ${passphrase}`);
-  if (passphrases.size > 0) terminal.say('it is shown only once and not stored: send it separately from the file');
+  if (passphrases.size > 0)
+    terminal.say('a passphrase is shown only once and not stored: send it separately from the file');
 }
 
 export async function suggestHandOut(context: Context, result: AddedUsers, packs: Packs): Promise<void> {
