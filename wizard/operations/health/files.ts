@@ -65,7 +65,7 @@ const readmeNote = (count: number): DoctorFinding => ({
 
 /**
  * Returns a finding for each file that differs from the plan, and for a moved DIR.
- * @param verified - The paths for which the certificate checks have a more precise finding.
+ * @param verified - The paths for which other checks have a more precise finding.
  */
 export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySet<string>): DoctorFinding[] {
   if (drift.steps.length > 0 && drift.steps.every(rewritesReadme))
@@ -78,7 +78,8 @@ export function fileProblems(drift: FileDrift, dir: string, verified: ReadonlySe
       action === 'restrict'
         ? doctorWarningFinding('mode-differs', where, what, [{ command: ['apply'] }])
         : doctorWarningFinding('file-differs', where, what, applyLive);
-    if (artifact.kind === 'client-authority' && action !== 'restrict' && verified.has(where)) return [];
+    if (['client-authority', 'folder'].includes(artifact.kind) && action !== 'restrict' && verified.has(where))
+      return [];
     if (!isAboutCertificate(step)) return [action === 'remove' ? found : { ...found, fixedByApply: true }];
     const isVerified =
       verified.has(where) || (artifact.kind === 'key-pair' && verified.has(join(dir, artifact.keyPath)));

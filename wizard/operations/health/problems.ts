@@ -12,6 +12,7 @@ import {
   findingKey,
 } from '../../doctor/finding.ts';
 import { rotationFindings } from '../../doctor/rotation.ts';
+import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { accessProblems } from './access.ts';
 import { editProblems, pendingEditProblems, withEditHints } from './edits.ts';
 import { fileProblems } from './files.ts';
@@ -56,11 +57,16 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
   return dedupeAndSortFindings(withOutdatedDir(withEditHints(causes, health), health));
 }
 
-/** Certificates that `apply` would replace, but for which there is a more precise finding. */
-function pathsReportedElsewhere({ dir, inventory, examination = [] }: Health): ReadonlySet<string> {
+/** The certificates and data folders that `apply` would write, but for which there is a more precise finding. */
+function pathsReportedElsewhere({ plan, dir, cluster, inventory, examination = [] }: Health): ReadonlySet<string> {
   const isClockBehind = inventory[0]?.standing === 'not-yet-valid';
   const invalid = inventory.filter((entry) => needsRenewal(entry) || isClockBehind);
-  return new Set([...examination.map(({ where }) => where), ...invalid.map(({ where }) => join(dir, where))]);
+  const hasBrokenMember = ifReadable(cluster)?.report.members.some(({ reason }) => reason !== undefined);
+  const paths = [
+    ...invalid.map(({ where }) => where),
+    ...(hasBrokenMember ? runtimeFor(plan).layout.dataFolders() : []),
+  ];
+  return new Set([...examination.map(({ where }) => where), ...paths.map((path) => join(dir, path))]);
 }
 
 function unreadableProblems({ files, missingUsers, cluster }: Health): DoctorFinding[] {

@@ -42,6 +42,8 @@ const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
     found.find(({ code }) => code === 'member-broken'),
     { where: 'm2', what: gone, next: replace },
   );
+  rmSync(cluster.at('data/m2'), { recursive: true, force: true });
+  t.deepEqual((await cluster.run(['status'])).stderr.match(/^hint: .*/gm), [`hint: ${replace}`]);
 };
 
 test(
