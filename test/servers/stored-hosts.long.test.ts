@@ -7,7 +7,7 @@ import { execute } from '../support/programs.ts';
 import { adminAt, withCommandHost } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 
-for (const release of ['0.1.0', '0.2.0', '0.5.0', '0.8.0'])
+for (const release of ['0.1.0', '0.2.0', '0.5.0', '0.8.0', '0.10.0'])
   onServers.serial(`a host of ${release} is upgraded, and keeps its data`, async (t) => {
     const folder = temporaryFolder(t);
     const network = withCommandHost(t, await bootServers(t, 1));
