@@ -180,7 +180,8 @@ export class World {
     else if (stderr.includes(`changes stay pending for ${this.outage.member}\n`)) {
       this.#hasPendingUpload = true;
       return 'partial';
-    } else throw new Violation('hints', `the outage of ${this.outage.member} blocks the step: ${stderr.trim()}`);
+    } else if (code === 2 && stderr.includes(`may not have ended at ${this.outage.member};`)) return 'partial';
+    else throw new Violation('hints', `the outage of ${this.outage.member} blocks the step: ${stderr.trim()}`);
     return 'repaired';
   }
 

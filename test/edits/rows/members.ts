@@ -25,7 +25,10 @@ const names: Round = {
       says: /m2\].removed.* no quorum.*one at a time/s,
     },
     {
-      edits: [set('members[m3].host', '192.0.2.8'), set('members[m3].replaces', '192.0.2.7')],
+      edits: [
+        set('members[m3].host', ({ site }) => (site.kind === 'local' ? '127.0.0.8' : '192.0.2.8')),
+        set('members[m3].replaces', '192.0.2.7'),
+      ],
       outcome: 'refused',
       says: /m3\].replaces.* not on 192\.0\.2\.7/,
     },
