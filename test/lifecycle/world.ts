@@ -97,6 +97,8 @@ export class World {
       version: 1,
       cluster: { name: 'demo', ...engineFields(engine), ...site.clusterFields },
       members: Object.entries(model.members).map(([name, host]) => ({ name, ...site.memberFields(host) })),
+      // The checks after each step make hundreds of handshakes, which cost several times as much with P-384.
+      pki: { keyType: 'ecdsa-p256' },
       access: {
         roles: [role('writer', 'readwrite'), role('reader', 'read'), role('editor', model.editorAccess)],
         users: planned.map(([name, user]) => ({ name, roles: [user.role] })),
