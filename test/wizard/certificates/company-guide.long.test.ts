@@ -3,6 +3,7 @@ import { engineOfRow, testEngine } from '../../support/engines.ts';
 import { canWrite, copyKit, exits } from '../../support/kit-copies.ts';
 import { appliedCluster } from '../../support/local-cluster.ts';
 import { requires } from '../../support/required-tools.ts';
+import { sized } from '../../support/size.ts';
 import { rotateBetweenChains } from './company-chain.ts';
 import { followCompanyGuide } from './company-guide.ts';
 
@@ -10,8 +11,8 @@ const engine = testEngine();
 
 const { serial } = requires('etcd', 'etcdctl', 'openssl', 'curl');
 
-serial(`the guide to a company's CA works on three members without a failed request: ${engine}`, (t) =>
-  followCompanyGuide(t, { engine, count: 3 }),
+serial(`the guide to a company's CA works with 3 levels on three members without a failed request: ${engine}`, (t) =>
+  followCompanyGuide(t, { engine, count: 3 }, 3),
 );
 
 serial('running etcd members move to a CA that forbids the default name of peers', async (t) => {
@@ -35,12 +36,20 @@ serial('three members start with four levels of CAs, and rotate to three', (t) =
   rotateBetweenChains(t, { count: 3, levels: 4, nextLevels: 3 }),
 );
 
-for (const levels of [2, 3, 4]) {
+for (const levels of sized([2], [2, 3, 4])) {
   const engine = engineOfRow(levels);
   serial(`the guide's commands work with ${levels} levels of CAs: ${engine}`, (t) =>
     followCompanyGuide(t, { engine }, levels),
   );
+}
+
+// The integration suite rotates from three levels to four.
+for (const [levels, nextLevels] of [
+  [2, 3],
+  [4, 2],
+] as const) {
+  const engine = engineOfRow(levels);
   serial(`a requested CA works with ${levels} levels of CAs: ${engine}`, (t) =>
-    rotateBetweenChains(t, { engine, count: 1, levels, nextLevels: levels === 4 ? 2 : levels + 1 }),
+    rotateBetweenChains(t, { engine, count: 1, levels, nextLevels }),
   );
 }
