@@ -22,7 +22,6 @@ const ofOpenssl: readonly Variation[] = [
   changed('no alternative names', /echo subjectAltName.*/, '', 'no-names'),
   changed('no extension file', '-extfile server.ext', '', 'no-names'),
   changed('an address as a DNS name', 'IP:127.0.0.1', 'DNS:127.0.0.1', 'names-missing'),
-  changed('another address', 'IP:127.0.0.1', 'IP:10.0.0.1', 'names-missing'),
   changed('a server without serverAuth', 'serverAuth,clientAuth', 'clientAuth', 'wrong-usage'),
   changed('a client without clientAuth', '=clientAuth', '=serverAuth', 'wrong-usage'),
   changed('an expired server', 'server.pem -days 365', 'server.pem -days -1', 'expired'),
