@@ -1,4 +1,5 @@
 // Each preset with the real application, and the settings in its kit.
+// application-changes.long.test.ts gives each application a prefix of its own on the included store.
 
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -45,7 +46,6 @@ for (const kind of ['included', 'etcd'] as const)
 for (const [kind, grant, root] of [
   ['included', '', 'traefik'],
   ['etcd', '', 'traefik'],
-  ['included', '--read edge', 'edge'],
   ['adopted', '--read teams/edge', 'teams/edge'],
 ] as const)
   onServersWith('traefik', 'curl').serial(`${kind}: Traefik reads and watches its routes in ${root}`, async (t) => {
@@ -116,17 +116,16 @@ async function startPatroni(t: ExecutionContext, { kind, program, grant, edit = 
 for (const program of ['patroni', 'patroni-4']) {
   const { serial } = onServersWith(program, 'pg_ctlcluster', 'setpriv', 'curl');
 
-  for (const kind of ['included', 'adopted'] as const)
-    serial(`${kind}: ${program} starts PostgreSQL from the settings for its own prefix`, async (t) => {
-      const { run, nothingDenied } = await startPatroni(t, { kind, program, grant: '--readwrite /pg/' });
-      t.regex(await run('kv get --as root /pg/db/leader'), /^one$/m);
-      await nothingDenied();
-    });
+  serial(`adopted: ${program} starts PostgreSQL from the settings for its own prefix`, async (t) => {
+    const { run } = await startPatroni(t, { kind: 'adopted', program, grant: '--readwrite /pg/' });
+    t.regex(await run('kv get --as root /pg/db/leader'), /^one$/m);
+  });
 
   for (const kind of ['included', 'etcd'] as const)
     serial(`${kind}: ${program} starts while its first host is down, and survives a restore`, async (t) => {
       const edit = (settings: string): string => settings.replace('hosts: [', '$&"127.0.0.1:2379", ');
-      const { run, folder, curl, restart } = await startPatroni(t, { kind, program, grant: '', edit });
+      const { run, folder, curl, restart, nothingDenied } = await startPatroni(t, { kind, program, grant: '', edit });
+      await nothingDenied();
       await run(`snapshot save ${folder}/backup.db`);
       await run('down');
       // After a failed request, Patroni asks for the member list again.
@@ -147,7 +146,6 @@ for (const program of ['patroni', 'patroni-4']) {
 for (const [kind, grant, path] of [
   ['included', '', '/skydns'],
   ['etcd', '', '/skydns'],
-  ['included', '--read /dns/', '/dns'],
   ['adopted', '--read /dns/', '/dns'],
 ] as const)
   onServersWith('coredns', 'dig').serial(`${kind}: CoreDNS answers from ${path}`, async (t) => {
