@@ -49,9 +49,11 @@ serial('--force-new-cluster is refused while the others have a leader', async (t
   t.true(await puts(cluster, ['m3']));
 });
 
-for (const survivor of ['m1', 'm2', 'm3'])
-  serial(`members that ${survivor} has dropped take no writes when they return, and exit`, async (t) => {
+for (const role of ['leader', 'follower'] as const)
+  serial(`members that a former ${role} has dropped take no writes when they return, and exit`, async (t) => {
     const cluster = await three(t);
+    const leader = await leaderOf(cluster);
+    const survivor = role === 'leader' ? leader : (cluster.members.find((name) => name !== leader) as string);
     const others = cluster.members.filter((name) => name !== survivor);
     await cluster.kill(cluster.members);
     await cluster.startMember(survivor, forced);
