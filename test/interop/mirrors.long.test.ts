@@ -8,7 +8,7 @@ import { requires } from '../support/required-tools.ts';
 import { until } from '../support/wait.ts';
 import { LocalCluster } from './local-cluster.ts';
 
-// Whole programs of etcdctl's, which put many things together, between a real etcd and ours and on each.
+// Whole programs of etcdctl's, which put many things together, between a real etcd and ours, and on ours.
 // conformance: etcdctl make-mirror, etcdctl check datascale, etcdctl check perf
 
 const withTools = requires('etcd', 'etcdctl');
@@ -67,22 +67,12 @@ for (const [title, direction] of [
   });
 }
 
-/** A check of etcdctl's own, on both: how well etcd does on this machine is for the log. */
-async function checked(command: string): Promise<readonly string[]> {
-  const said: string[] = [];
-  for (const cluster of [theirs, ours]) {
-    const { stdout, stderr } = await cluster.shell('root', command);
-    said.push(`${stdout}${stderr}`.replace(/^.*\r/gm, ''));
-  }
-  return said;
-}
-
 withTools.serial('etcdctl check datascale is content with ours', async (t) => {
-  const [byTheirs = '', byOurs = ''] = await checked(
+  const { stdout, stderr } = await ours.shell(
+    'root',
     'SSL_CERT_FILE="$ETCDCTL_CACERT" etcdctl check datascale --load=s',
   );
-  t.log(byTheirs, byOurs);
-  t.regex(byOurs, /^PASS/m);
+  t.regex(`${stdout}${stderr}`.replace(/^.*\r/gm, ''), /^PASS/m);
 });
 
 withTools.serial('etcdctl check perf ends without failed requests', async (t) => {
