@@ -3,6 +3,7 @@
 import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
 import { fc } from '../../../support/fast-check.ts';
 import { requires } from '../../../support/required-tools.ts';
+import { sized } from '../../../support/size.ts';
 import { portalHere } from '../here.ts';
 import { runOk } from '../kits.ts';
 import { signInWithLink } from './site.ts';
@@ -11,7 +12,7 @@ const users = ['ann', 'bob', 'cy', 'dee'];
 const roles = ['r1', 'r2', 'r3'];
 const bounds = ['/', '/a', '/a/', '/a/b', '/ä/', 'b'];
 const keys = [...bounds, '/a/b/c', '/a0', '/ä/x', 'c'];
-const rounds = process.env.QUORATE_TEST_SIZE === 'large' ? 30 : 4;
+const rounds = sized(2, 30);
 
 const [user, role, bound] = [users, roles, bounds].map((values) => fc.constantFrom(...values)) as [
   fc.Arbitrary<string>,
