@@ -1,4 +1,4 @@
-import { bothEngines } from '../../../support/engines.ts';
+import { bothEngines, testEngine } from '../../../support/engines.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { portalHere } from '../../portal/here.ts';
 import { runningProvider } from '../../portal/provider.ts';
@@ -9,7 +9,26 @@ import { checkCell, type HolderKind, rows } from './table.ts';
 
 const titles = Object.keys(rows) as (keyof typeof rows)[];
 
-for (const [title, engine] of titles.flatMap((each) => bothEngines.map((engine) => [each, engine] as const))) {
+/**
+ * On etcd, each command has to close what is open. The included store does that itself, whichever command has changed
+ * it, so it needs only one row for each kind of change.
+ */
+const onBothEngines: typeof titles = [
+  'user remove',
+  'device revoke',
+  'cert revoke NAME',
+  'cert revoke --no-restart',
+  'user revoke',
+  'user passwd',
+  'role revoke',
+  'an end date that passes',
+];
+
+const runs = titles.flatMap((title) =>
+  (onBothEngines.includes(title) ? bothEngines : [testEngine('etcd')]).map((engine) => [title, engine] as const),
+);
+
+for (const [title, engine] of runs) {
   requires('etcd', 'etcdctl', 'curl', 'openssl').serial(
     `${engine}: after ${title}, only what it names works`,
     async (t) => {
@@ -19,7 +38,7 @@ for (const [title, engine] of titles.flatMap((each) => bothEngines.map((engine) 
         requests: { roles: ['root'] },
         signIn: { ...signIn.settings, caFile: signIn.environment.NODE_EXTRA_CA_CERTS },
       };
-      const here = await portalHere(t, settings, { engine });
+      const here = await portalHere(t, settings, { engine, keyType: 'ecdsa-p256' });
       await signIn.start(`${here.url}/sign-in/callback`);
       const setting: Setting = {
         ...here,
