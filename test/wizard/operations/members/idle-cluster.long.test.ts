@@ -10,13 +10,20 @@ import { asUser, etcdctlFor } from '../../../support/etcdctl.ts';
 import { succeed } from '../../../support/filled-clusters.ts';
 import { freePort } from '../../../support/ports.ts';
 import { requires } from '../../../support/required-tools.ts';
+import { shared } from '../../../support/shared-fixture.ts';
 
 const engine = testEngine('etcd');
 const { serial } = requires('etcd', 'etcdctl');
 
-async function startIdleCluster(t: ExecutionContext, count: number) {
-  const cluster = await startAgedCluster(t, { engine, count });
+/** Each test leaves it with the voters m1, m2 and m3. */
+const clusterOf = shared(async (t) => {
+  const cluster = await startAgedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   await etcdctlFor(asUser(cluster, 'app'))('put', '/app/a', 'kept');
+  return cluster;
+});
+
+async function idleCluster(t: ExecutionContext) {
+  const cluster = await clusterOf(t);
   return {
     cluster,
     run: (...words: string[]) => succeed(t, cluster.run(words)),
@@ -31,11 +38,19 @@ async function startIdleCluster(t: ExecutionContext, count: number) {
   };
 }
 
-for (const route of ['member add', 'apply'])
+serial(`a member that has missed many writes returns to an idle cluster: ${engine}`, async (t) => {
+  const { cluster, run, expectVoter } = await idleCluster(t);
+  await stopMember(cluster.dir, 'm3');
+  await writePastSnapshot(t, cluster);
+  t.regex(await run('up', '-d'), /is healthy/);
+  await expectVoter();
+});
+
+for (const [row, route] of ['member add', 'apply'].entries())
   serial(`${route} adds members to an idle cluster: ${engine}`, async (t) => {
-    const { cluster, run, expectVoter } = await startIdleCluster(t, 2);
+    const { cluster, run, expectVoter } = await idleCluster(t);
     for (const round of await roundsOnIdleCluster(5)) {
-      const name = `new${round}`;
+      const name = `new${row}${round}`;
       const [clientPort, peerPort] = [await freePort(), await freePort()];
       if (route === 'apply') {
         cluster.writePlan((text) => withMember(text, { name, host: '127.0.0.1', clientPort, peerPort }));
@@ -48,7 +63,7 @@ for (const route of ['member add', 'apply'])
 
 for (const route of ['member replace m3', 'recover'])
   serial(`${route} replaces a lost member of an idle cluster: ${engine}`, async (t) => {
-    const { run, loseMember, expectVoter } = await startIdleCluster(t, 3);
+    const { run, loseMember, expectVoter } = await idleCluster(t);
     for (const _ of await roundsOnIdleCluster(5)) {
       await loseMember('m3');
       await run(...route.split(' '), '--yes');
@@ -57,19 +72,11 @@ for (const route of ['member replace m3', 'recover'])
   });
 
 serial(`an idle cluster recovers from a lost majority: ${engine}`, async (t) => {
-  const { cluster, run, loseMember, expectVoter } = await startIdleCluster(t, 3);
+  const { cluster, run, loseMember, expectVoter } = await idleCluster(t);
   for (const _ of await roundsOnIdleCluster(5)) {
     await loseMember('m2');
     await loseMember('m3');
     await run('recover', '--yes');
     for (const { clientPort } of cluster.members) await expectVoter(clientPort);
   }
-});
-
-serial(`a member that has missed many writes returns to an idle cluster: ${engine}`, async (t) => {
-  const { cluster, run, expectVoter } = await startIdleCluster(t, 3);
-  await stopMember(cluster.dir, 'm3');
-  await writePastSnapshot(t, cluster);
-  t.regex(await run('up', '-d'), /is healthy/);
-  await expectVoter();
 });
