@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import type { ExecutionContext } from 'ava';
+import { testEngine } from '../../support/engines.ts';
 import { appliedCluster, rootClient } from '../../support/local-cluster.ts';
 import { requires } from '../../support/required-tools.ts';
 import { eventually } from '../../support/wait.ts';
@@ -17,9 +17,11 @@ ${Array.from({ length: many }, (_, n) => `    - { name: r${n}, permissions: [{ a
 ${Array.from({ length: many }, (_, n) => `    - { name: u${n}, roles: [r${n}]${n < 5 ? ', password: true' : ''} }`).join('\n')}
 `;
 
-/** It is killed while access is applied, and then two of three members are lost. */
-const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { count: 3, engine });
+const engine = testEngine('etcd');
+const { test } = requires('etcd');
+
+test(`access apply resumes after being killed and after a loss of quorum: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { count: 3, engine, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const file = cluster.at('access.yaml');
   writeFileSync(file, declared);
@@ -63,10 +65,4 @@ const isBrokenOff = (engine: 'included' | 'etcd') => async (t: ExecutionContext)
     const [name = '', password = ''] = line.split(/\s+/);
     t.truthy(await client.auth.authenticate(name, password));
   }
-};
-
-requires('etcd').test(
-  'access apply resumes after being killed and after a loss of quorum: the included store',
-  isBrokenOff('included'),
-);
-requires('etcd').test('access apply resumes after being killed and after a loss of quorum: etcd', isBrokenOff('etcd'));
+});

@@ -1,8 +1,7 @@
 import { rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ExecutionContext } from 'ava';
-import test from 'ava';
 import which from 'which';
+import { testEngine } from '../../../support/engines.ts';
 import { allowDoctorErrors } from '../../../support/final-checks/index.ts';
 import { flawedEtcd, nameEtcd } from '../../../support/flawed-etcd.ts';
 import { temporaryFolder } from '../../../support/folders.ts';
@@ -16,8 +15,11 @@ async function votersOf(cluster: TestCluster): Promise<string[]> {
   return members.flatMap(({ name, learner }) => (learner ? [] : [name])).sort();
 }
 
-const recovers = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine, count: 3 });
+const engine = testEngine('etcd');
+const { test } = requires('etcd');
+
+test(`a stopped cluster replaces a member, and goes on after a majority is lost: ${engine}`, async (t) => {
+  const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   const lose = async (...names: string[]): Promise<void> => {
     t.is((await cluster.run(['down'])).code, 0);
     for (const name of names) rmSync(cluster.at(`data/${name}`), { recursive: true });
@@ -41,20 +43,14 @@ const recovers = (engine: 'included' | 'etcd') => async (t: ExecutionContext) =>
   t.is(begun.code, 0, begun.stderr);
   t.deepEqual(await votersOf(cluster), ['m1', 'm2', 'm3']);
   t.is(Buffer.from((await rootClient(t, cluster).get('/kept'))?.value ?? []).toString(), 'yes');
-};
-
-test(
-  'a stopped cluster replaces a member, and goes on after a majority is lost: the included store',
-  recovers('included'),
-);
-requires('etcd').test(
-  'a stopped cluster replaces a member, and goes on after a majority is lost: etcd',
-  recovers('etcd'),
-);
+});
 
 // The database of etcd 3.5.16 keeps a promoted member as a learner.
 requires('etcd-3.5').serial('members that joined in one recovery count as voters in the next', async (t) => {
-  const [bin, cluster] = [temporaryFolder(t), await appliedCluster(t, { engine: 'etcd', count: 2 })];
+  const [bin, cluster] = [
+    temporaryFolder(t),
+    await appliedCluster(t, { engine: 'etcd', count: 2, keyType: 'ecdsa-p256' }),
+  ];
   symlinkSync(await which('etcd-3.5'), join(bin, 'etcd'));
   // The final checks have to find this etcd too.
   process.env.PATH = `${bin}:${process.env.PATH}`;

@@ -1,6 +1,7 @@
 import { rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
+import { testEngine } from '../../../support/engines.ts';
 import { endsBroken } from '../../../support/final-checks/index.ts';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
 import { requires } from '../../../support/required-tools.ts';
@@ -16,7 +17,7 @@ const forgetMembers = ({ at, members }: TestCluster): void => {
 
 const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   endsBroken(t, 'the data of m2 is gone');
-  const cluster = await appliedCluster(t, { engine, count: 3 });
+  const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['down'])).code, 0);
   rmSync(cluster.at('data/m2'), { recursive: true });
@@ -46,17 +47,13 @@ const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   t.deepEqual((await cluster.run(['status'])).stderr.match(/^hint: .*/gm), [`hint: ${replace}`]);
 };
 
-test(
-  'up starts the others if a member has lost its data, and suggests the fix: the included store',
-  emptied('included'),
-);
 requires('etcd').test(
-  'up starts the others if a member has lost its data, and suggests the fix: etcd',
-  emptied('etcd'),
+  `up starts the others if a member has lost its data, and suggests the fix: ${testEngine()}`,
+  emptied(testEngine()),
 );
 
 const alone = (engine: EngineName) => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine });
+  const cluster = await appliedCluster(t, { engine, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['down'])).code, 0);
   const early = await cluster.run(['up', '-d', '--new-cluster']);
@@ -84,7 +81,7 @@ requires('etcd').test(
 
 test('a member that was restored alone from a snapshot is named, and the others run', async (t) => {
   endsBroken(t, "m2 has another cluster's data");
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   const snapshot = cluster.at('../alone.db');
   t.is((await cluster.run(['up', '-d'])).code, 0);
   t.is((await cluster.run(['snapshot', 'save', snapshot])).code, 0);
