@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'ava';
 import { createAuthority } from '#pki';
+import { testEngine } from '../../../support/engines.ts';
 import { canWrite, copyKit, copyOut, exits, type KitCopy, kitIn } from '../../../support/kit-copies.ts';
 import { appliedCluster, type TestCluster } from '../../../support/local-cluster.ts';
 import { freePort } from '../../../support/ports.ts';
@@ -49,10 +50,8 @@ function withChain(kit: KitCopy, intermediate: string): KitCopy {
 }
 
 for (const [engine, when] of [
-  ['included', 'before'],
-  ['etcd', 'before'],
-  ['included', 'during'],
-  ['etcd', 'during'],
+  [testEngine(), 'before'],
+  [testEngine('etcd'), 'during'],
 ] as const)
   tools.serial(`after --new-keys nothing works from a copy of DIR made ${when} the rotation: ${engine}`, async (t) => {
     const cluster = await appliedCluster(t, { engine });

@@ -1,7 +1,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { EtcdClient } from '#cluster';
-import { bothEngines } from '../../../support/engines.ts';
+import { bothEngines, testEngine } from '../../../support/engines.ts';
 import { rootClient } from '../../../support/local-cluster.ts';
 import { requires } from '../../../support/required-tools.ts';
 import { until } from '../../../support/wait.ts';
@@ -9,9 +9,9 @@ import { clientOf, countAccepted, narrowByEdit, startedCluster, write } from './
 
 const { test } = requires('etcd');
 
-for (const engine of bothEngines) {
+for (const engine of bothEngines)
   test(`${engine}: a revocation, a removal, a password and an end date hold from the first request`, async (t) => {
-    const { cluster, run, runOk } = await startedCluster(t, { engine });
+    const { cluster, run, runOk } = await startedCluster(t, { engine, keyType: 'ecdsa-p256' });
     await runOk('user add ann tom --role writer');
     await runOk('user add bob pat --role writer --password');
     const asRoot = clientOf(cluster, 'root');
@@ -42,14 +42,16 @@ for (const engine of bothEngines) {
     await check('end date', writesAs('tom'), () => delay(endsAt - Date.now()));
   });
 
-  for (const [what, stop, start] of [
-    ['up', ['down'], 'up -d'],
-    ['apply --live', ['down'], 'apply --live --yes'],
-    ['recover', ['down'], 'recover --yes'],
-    ['restart beside a minority', ['down m2 --force'], 'restart m2 m3'],
-  ] as const)
+for (const [what, stop, start, engines] of [
+  ['up', ['down'], 'up -d', [testEngine('etcd')]],
+  ['apply --live', ['down'], 'apply --live --yes', [testEngine()]],
+  ['recover', ['down'], 'recover --yes', [testEngine('etcd')]],
+  // The engines respond differently while they have no quorum.
+  ['restart beside a minority', ['down m2 --force'], 'restart m2 m3', bothEngines],
+] as const)
+  for (const engine of engines)
     test(`${engine}: ${what} withdraws access from three members with different logs`, async (t) => {
-      const { cluster, run, runOk } = await startedCluster(t, { engine, count: 3 });
+      const { cluster, run, runOk } = await startedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
       // m3 misses the grant that is withdrawn.
       await runOk('down m3');
       await runOk('user add ann --role writer');
@@ -67,7 +69,6 @@ for (const engine of bothEngines) {
       await runOk('status');
       t.deepEqual(await rootClient(t, cluster).auth.userGet('ann'), []);
     });
-}
 
 test('up stops the hidden members of a killed command, and withdraws the access', async (t) => {
   const started = await startedCluster(t, {});
