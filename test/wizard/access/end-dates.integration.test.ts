@@ -42,7 +42,7 @@ async function datesIn(cluster: TestCluster): Promise<string[]> {
 
 for (const engine of bothEngines)
   test(`${engine}: a grant ends although all keys were deleted, and the store has each change of a date`, async (t) => {
-    const { cluster, runOk } = await prepared(t, { engine });
+    const { cluster, runOk } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
     await runOk('up -d');
     await runOk('user add ann --role writer --until 2098-01-31');
     t.deepEqual(await datesIn(cluster), ['quorate-until/2098-02-01T00:00:00.000Z/ann/writer']);
@@ -67,7 +67,7 @@ for (const engine of bothEngines)
   });
 
 test('down stops the process that ends grants on etcd, and up starts it again', async (t) => {
-  const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
   await runOk('up -d');
   t.is(await findEndDateProcess(cluster.dir), undefined);
   await runOk('user add kim --role writer --until 15s');
@@ -99,7 +99,7 @@ test('a new cluster of the included store has dated roles and ends them, without
 });
 
 test('the included store ends a watch after a leader change, and a grant in a restored snapshot', async (t) => {
-  const { cluster, runOk } = await prepared(t, { count: 3 });
+  const { cluster, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
   await runOk('up -d');
   await runOk('user add kim --role writer --until 30s --password');
   const watch = runEtcdctl({ ...asUser(cluster, 'kim', cluster.members[2]?.clientPort) }, 'watch', '/app/k');
@@ -141,7 +141,7 @@ async function serveSnapshot(t: ExecutionContext, snapshot: string): Promise<str
 }
 
 test("a host converts the dates that 0.9.0 has stored for it, with DIR's later changes", async (t) => {
-  const { cluster, runOk } = await prepared(t, { engine: 'etcd' });
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd', keyType: 'ecdsa-p256' });
   await runOk('up -d');
   for (const name of ['ann', 'bob']) await runOk(`user add ${name} --role writer`);
   const client = rootClient(t, cluster);

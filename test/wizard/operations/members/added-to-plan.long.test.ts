@@ -7,7 +7,7 @@ import { freePort } from '../../../support/ports.ts';
 import { requires } from '../../../support/required-tools.ts';
 
 const grows = (engine: 'included' | 'etcd', commands: readonly string[]) => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine });
+  const cluster = await appliedCluster(t, { engine, keyType: 'ecdsa-p256' });
   const rootAt = (port?: number) => etcdctlFor(atPort(port, asUser(cluster, 'root')));
   await cluster.run(['up', '-d']);
   await rootAt(cluster.members[0]?.clientPort)('put', '/kept', 'yes');
@@ -38,7 +38,7 @@ withEtcd.test(
 
 withEtcd.test('an old plan or a renamed member changes nothing, and the hint says how to undo it', async (t) => {
   endsBroken(t, 'the plan lacks m2');
-  const cluster = await appliedCluster(t, { engine: 'etcd', count: 2 });
+  const cluster = await appliedCluster(t, { engine: 'etcd', count: 2, keyType: 'ecdsa-p256' });
   await cluster.run(['up', '-d']);
   const plan = readFileSync(cluster.at('quorate.yaml'), 'utf8');
   const withoutMember = plan.replace(/.*name: m2.*\n/, '');

@@ -19,7 +19,7 @@ import { readPlan } from '../../decisions/fixtures.ts';
 
 const comeAndGo = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   endsBroken(t, 'm4 has lost its data');
-  const cluster = await appliedCluster(t, { engine, count: 3 });
+  const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   const up = await cluster.run(['up', '-d']);
   t.is(up.code, 0, up.stderr);
   const rootAt = (port?: number) => etcdctlFor(atPort(port, asUser(cluster, 'root')));
@@ -145,7 +145,7 @@ test('member commands reject invalid arguments before they change the plan or th
 });
 
 test('a member on a new host keeps only the addresses that other members have too', async (t) => {
-  const { cluster, runOk } = await prepared(t, { count: 3 });
+  const { cluster, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
   cluster.writePlan((text) => text.replace(/name: (m\d), /g, '$&addresses: [$1.example.org, etcd.example.org], '));
   await runOk('apply');
   await runOk('up --detach');

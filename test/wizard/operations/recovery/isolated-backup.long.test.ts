@@ -13,7 +13,7 @@ for (const engine of ['included', 'etcd'] as const)
   requires('etcd').test(
     `a member without a leader saves its data once, and recover can use it: ${engine}`,
     async (t) => {
-      const { cluster, runOk } = await prepared(t, { engine, count: 3 });
+      const { cluster, runOk } = await prepared(t, { engine, count: 3, keyType: 'ecdsa-p256' });
       await runOk('up -d');
       const [folder, dir] = [temporaryFolder(t), temporaryFolder(t)];
       const client = rootClient(t, cluster, cluster.members.slice(0, 1));

@@ -13,7 +13,7 @@ for (const engine of engineNames)
   requires('etcd', 'etcdctl').test(
     `all members get the last write before the survivor crashed: ${engine}`,
     async (t) => {
-      const { cluster, runOk } = await prepared(t, { engine, count: 2 });
+      const { cluster, runOk } = await prepared(t, { engine, count: 2, keyType: 'ecdsa-p256' });
       await runOk('up -d');
       await rootClient(t, cluster).put('/app/last', 'acknowledged');
       await delay(storeCommitMs);

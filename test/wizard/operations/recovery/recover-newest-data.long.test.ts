@@ -42,7 +42,7 @@ const recordOf = ({ members }: TestCluster, stage: 'start' | 'add') => ({
 const { test } = requires('etcdctl', ...(engine === 'etcd' ? ['etcd'] : []));
 
 test(`an abandoned recovery is not resumed on a cluster that has accepted writes since: ${engine}`, async (t) => {
-  const { cluster, run, runOk } = await prepared(t, { engine, count: 3 });
+  const { cluster, run, runOk } = await prepared(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   await runOk('up -d');
   await runOk(`snapshot save ${cluster.at('start.db')}`);
   await runOk('down');
@@ -67,7 +67,7 @@ test(`an abandoned recovery is not resumed on a cluster that has accepted writes
 });
 
 requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
-  const { cluster, run, runOk } = await prepared(t, { count: 2 });
+  const { cluster, run, runOk } = await prepared(t, { count: 2, keyType: 'ecdsa-p256' });
   await runOk('up -d');
   await runOk(`snapshot save ${cluster.at('start.db')}`);
   await runOk('member remove m2 --yes');
@@ -84,7 +84,7 @@ requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan 
 });
 
 requires('etcdctl').test('of two survivors, the one with the newer log is kept', async (t) => {
-  const { cluster, runOk } = await prepared(t, { count: 4 });
+  const { cluster, runOk } = await prepared(t, { count: 4, keyType: 'ecdsa-p256' });
   await runOk('up -d');
   await stopMember(cluster.dir, 'm1');
   await runOk('kv put /app/a late');
@@ -97,7 +97,7 @@ requires('etcdctl').test('of two survivors, the one with the newer log is kept',
 requires('etcdctl').test(
   'a member that has more writes than the majority is not replaced without a decision',
   async (t) => {
-    const { cluster, run, runOk } = await prepared(t, { count: 3 });
+    const { cluster, run, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
     const client = rootClient(t, cluster, cluster.members.slice(2));
     await runOk('up -d');
     await runOk('down');
@@ -128,7 +128,7 @@ requires('etcdctl').test(
 );
 
 requires('etcdctl').test('a port in use stops nothing, and an unfinished recovery takes new options', async (t) => {
-  const { cluster, run, runOk } = await prepared(t, { count: 3 });
+  const { cluster, run, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
   await runOk('up -d');
   await rootClient(t, cluster, cluster.members.slice(0, 1)).put('/app/a', 'kept');
   await stopMembers(cluster.dir, ['m2', 'm3']);

@@ -17,7 +17,7 @@ for (const engine of bothEngines) {
   const check = (engine === 'etcd' ? requires('etcd') : requires()).test;
 
   check(`a full store is reported, and recover makes it accept writes again: ${engine}`, async (t) => {
-    const { cluster, run, runOk } = await prepared(t, { engine });
+    const { cluster, run, runOk } = await prepared(t, { engine, keyType: 'ecdsa-p256' });
     cluster.writePlan((text) => text.replace('name: demo,', 'name: demo, settings: { quota-backend-bytes: 8000000 },'));
     await runOk('apply');
     await runOk('up -d');
@@ -63,7 +63,7 @@ for (const engine of bothEngines) {
   });
 
   check(`a diverged member is replaced, and a lost majority is rebuilt from the survivor: ${engine}`, async (t) => {
-    const { cluster, run, runOk } = await prepared(t, { engine, count: 3 });
+    const { cluster, run, runOk } = await prepared(t, { engine, count: 3, keyType: 'ecdsa-p256' });
     // Two clusters with the same ids and the same number of writes, but different values.
     await runOk('up -d');
     await runOk(`snapshot save ${cluster.at('start.db')}`);

@@ -6,7 +6,7 @@ import { recoverFromLaggingSurvivor } from './survivor.ts';
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(`a survivor serves no client with withdrawn access: ${engine}`, async (t) => {
-    const { cluster, run, runOk } = await prepared(t, { engine, count: 3 });
+    const { cluster, run, runOk } = await prepared(t, { engine, count: 3, keyType: 'ecdsa-p256' });
     await runOk('up -d');
     await recoverFromLaggingSurvivor(t, {
       dir: cluster.dir,

@@ -18,7 +18,7 @@ for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(
     `restored members restart after the membership has changed: ${engine}`,
     async (t) => {
-      const cluster = await appliedCluster(t, { engine });
+      const cluster = await appliedCluster(t, { engine, keyType: 'ecdsa-p256' });
       const run = (...words: string[]) => succeed(t, cluster.run(words));
       const app = etcdctlAs(cluster, 'app');
       const snapshot = cluster.at('../saved.db');
@@ -47,7 +47,7 @@ for (const engine of bothEngines)
 
 test('a restored member that has lost its data exits and names the remedy', async (t) => {
   endsBroken(t, 'the data of m1 is gone');
-  const cluster = await appliedCluster(t, { count: 2 });
+  const cluster = await appliedCluster(t, { count: 2, keyType: 'ecdsa-p256' });
   const run = (...words: string[]) => succeed(t, cluster.run(words));
   const snapshot = cluster.at('../saved.db');
   await run('up', '-d');

@@ -26,7 +26,7 @@ async function move(cluster: TestCluster, names: readonly string[]): Promise<Map
 }
 
 const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine, count: 3 });
+  const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   const follow = async (names: readonly string[], title: string): Promise<void> => {
     const expected = await move(cluster, names);
     t.is((await cluster.run(['apply'])).code, 0, title);

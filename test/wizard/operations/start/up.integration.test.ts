@@ -29,7 +29,7 @@ async function statusOf(cluster: TestCluster): Promise<{ code: number | null; me
 test.serial(
   'up --detach says how to connect, status sees every member, a second up starts nothing, down stops all',
   async (t) => {
-    const cluster = await appliedCluster(t, { count: 3 });
+    const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
     const up = await cluster.run(['up', '--detach']);
     t.is(up.code, 0, up.stderr);
     t.regex(up.stderr, /demo is healthy: started m1, m2, m3\n\nNext\n.*: quorate upkeep --install --dir .*\n$/);
@@ -75,7 +75,7 @@ test.serial(
 
 test.serial('up in the foreground starts what is missing and on Ctrl-C stops only that', async (t) => {
   endsBroken(t, 'Ctrl-C has stopped m2');
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '--detach'])).code, 0);
   const [pid1, pid2] = [cluster.pid('m1'), cluster.pid('m2')];
   await cluster.kill('m2');
@@ -198,7 +198,7 @@ function pretendToRun(
 }
 
 test('up that is cancelled before the cluster is healthy stops what it started and exits with 130', async (t) => {
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   pretendToRun(t, cluster, ['m2', 'm3']);
   const up = cluster.start(['up']);
   const pid = await eventually('m1 is started', () => cluster.pid('m1'));
@@ -212,7 +212,7 @@ test('up that is cancelled before the cluster is healthy stops what it started a
 });
 
 test('if a member exits during the first start, up reports why and stops the others', async (t) => {
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   writeFileSync(cluster.at('members/m2/etc/quorate/initial-access.json'), 'no JSON');
   const { code, stdout, stderr } = await cluster.run(['up', '--detach']);
   t.deepEqual([code, stdout], [1, '']);
@@ -225,7 +225,7 @@ test('if a member exits during the first start, up reports why and stops the oth
 
 test.serial('up restarts an existing cluster if a majority can run, and otherwise stops all members', async (t) => {
   endsBroken(t, 'two members have a damaged file, and all are stopped');
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   const spoil = (name: string): void =>
     writeFileSync(cluster.at(`members/${name}/etc/quorate/initial-access.json`), 'no JSON');
   t.is((await cluster.run(['up', '--detach'])).code, 0);
@@ -259,7 +259,7 @@ test('up names the other cluster that uses its ports, and the command that stops
 });
 
 test.serial('two runs of up at the same time start every member once', async (t) => {
-  const cluster = await appliedCluster(t, { count: 3 });
+  const cluster = await appliedCluster(t, { count: 3, keyType: 'ecdsa-p256' });
   const runs = await Promise.all([cluster.run(['up', '-d']), cluster.run(['up', '-d'])]);
   const said = runs.map(({ stderr }) => stderr).sort();
   t.is(runs.filter(({ code }) => code === 0).length, runs.some(({ code }) => code === 1) ? 1 : 2, said.join(''));

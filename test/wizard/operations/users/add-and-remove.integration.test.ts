@@ -12,7 +12,7 @@ import { eventually, until } from '../../../support/wait.ts';
 import { readPlan } from '../../decisions/fixtures.ts';
 
 const inAndOut = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine });
+  const cluster = await appliedCluster(t, { engine, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const added = await cluster.run(['user', 'add', 'ann', '--role', 'writer', '--password']);
   t.is(added.code, 0, added.stderr);
@@ -79,7 +79,7 @@ function watching(cluster: TestCluster, t: ExecutionContext) {
 }
 
 const endsWatches = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
-  const cluster = await appliedCluster(t, { engine, count: 3 });
+  const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
   t.is((await cluster.run(['up', '-d'])).code, 0);
   const watch = watching(cluster, t);
   await eventually('the watch sees a change', async () => {
