@@ -1,4 +1,4 @@
-// The member and the scheduled job share a clock that libfaketime moves. The administrator never acts.
+// The members and the scheduled job share a clock that libfaketime moves. The administrator never acts.
 
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ requires('faketime', 'openssl').test(
     setDay(0);
     t.teardown(async () => void (await stopAllMembers(dir)));
     for (const words of [
-      ['init', '--yes', '--members', '1', '--set', `pki.caDays=${caYears * 365}`],
+      ['init', '--yes', '--set', `pki.caDays=${caYears * 365}`],
       ['up', '--detach'],
     ])
       t.is((await run(...words)).code, 0);
