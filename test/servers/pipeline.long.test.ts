@@ -28,6 +28,7 @@ cluster:
   name: demo
   run: systemd
   ssh: { config: ssh.conf }
+pki: { keyType: ecdsa-p256 }
 members:
   - { name: m1, host: ${h1.address} }
 admins: [${kim.key.entry}, ${lee.key.entry}, ${jobKey.entry}]

@@ -12,7 +12,11 @@ onKubelet.test('running members of three static pods are replaced five times in 
   const addresses = await startKubelets(t, network, 3);
   const { dir, runOk } = await adminIn(t, withCommandHost(t, network));
   const members = addresses.map((host, at) => `{ name: m${at + 1}, host: ${host} }`);
-  const plan = `version: 1\ncluster: { name: demo, run: static-pod }\nmembers: [${members.join(', ')}]\n`;
+  const plan = `version: 1
+cluster: { name: demo, run: static-pod }
+pki: { keyType: ecdsa-p256 }
+members: [${members.join(', ')}]
+`;
   await writeFile(join(dir, 'quorate.yaml'), plan);
   await runOk('deploy', '--yes');
   const etcdctl = etcdctlFor({ kit: { folder: join(dir, 'users/root'), name: 'root' }, on: network.admin });

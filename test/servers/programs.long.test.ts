@@ -59,6 +59,7 @@ for (const engine of ['included', 'etcd'] as const)
     const [h1, h2] = network.servers;
     const plan = `version: 1
 cluster: { name: demo, ${engineText(engine)}, run: systemd, ssh: { config: ${network.sshConfig} } }
+pki: { keyType: ecdsa-p256 }
 members: [{ name: m1, host: ${h1.address} }]
 upkeep: { onHosts: true }`;
     const colleague = await deployAndPull(t, network, plan, ...programOf(engine));

@@ -22,6 +22,7 @@ cluster:
     nodeSelector: { kubernetes.io/hostname: node1 }
     tolerations: [{ key: dedicated, value: store, effect: NoSchedule }]
   ${engine === 'etcd' ? 'image: localhost/etcd:3.5' : ''}
+pki: { keyType: ecdsa-p256 }
 members:
 ${[0, 1, 2].map((at) => `  - { name: demo-${at}, host: demo-${at}.demo.store.svc }`).join('\n')}
 access:

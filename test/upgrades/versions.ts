@@ -29,7 +29,7 @@ export async function install(cluster: Cluster, minor: Minor): Promise<readonly 
 
 export async function startWith(t: ExecutionContext, kind: SiteKind, minor: Minor, settings = {}): Promise<Cluster> {
   const cluster = await Cluster.create(t, kind, 'etcd');
-  await cluster.edit([set('cluster.settings', settings)]);
+  await cluster.edit([set('cluster.settings', settings), set('pki.keyType', 'ecdsa-p256')]);
   await mkdir(cluster.file('bin'));
   process.env.PATH = `${cluster.file('bin')}${delimiter}${process.env.PATH}`;
   const command = await install(cluster, minor);
