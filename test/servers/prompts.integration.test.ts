@@ -5,6 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { quoteShell } from '#templates';
 import { main } from '../support/quorate.ts';
 import { answer, openPane } from '../support/tmux.ts';
+import { bootInstalledServers } from './installed.ts';
 import { adminIn } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
 import { clientOf, folderWithPlan } from './site.ts';
@@ -53,7 +54,7 @@ Host 10.78.0.11
 });
 
 onServers.test('declining a question of deploy revokes nobody, and agreeing is not followed by another', async (t) => {
-  const booted = await bootServers(t, 1);
+  const booted = await bootInstalledServers(t, 1);
   const admin = await folderWithPlan(t, booted, { engine: 'included' });
   await admin.runOk('deploy', '--yes');
   const eve = await clientOf(t, booted, admin, 'eve');

@@ -43,7 +43,10 @@ async function alterValue(engine: string, path: string): Promise<void> {
   await backend.close();
 }
 
-const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<5>): Servers<3> => ({ ...rest, servers: [h1, h2, h3] });
+const firstThree = ({ servers: [h1, h2, h3], ...rest }: Servers<4> | Servers<5>): Servers<3> => ({
+  ...rest,
+  servers: [h1, h2, h3],
+});
 
 onServers.test(
   `two of three hosts are replaced in one command, and do no harm when they return: ${engine}`,
@@ -83,7 +86,7 @@ onServers.test(
 );
 
 onServers.test(`recover repairs expired certificates, a full store and single members: ${engine}`, async (t) => {
-  const booted = await bootInstalledServers(t, 5);
+  const booted = await bootInstalledServers(t, 4);
   const [h1, h2, h3, h4] = booted.servers;
   const { dir, quorate, runOk } = await adminOf(t, firstThree(booted), engine);
   const unit = engine === 'etcd' ? 'etcd' : 'quorate';

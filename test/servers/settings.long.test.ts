@@ -1,6 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { testEngine } from '../support/engines.ts';
+import { until } from '../support/wait.ts';
 import { bootInstalledServers } from './installed.ts';
 import { type Admin, programOf } from './quorate.ts';
 import { onServers } from './servers.ts';
@@ -13,13 +14,14 @@ async function editPlan({ dir }: Admin, from: string, to: string): Promise<void>
   await writeFile(file, (await readFile(file, 'utf8')).replace(from, to));
 }
 
-onServers.serial(`two clusters share hosts, and a renewal rolls out no setting: ${engine}`, async (t) => {
+onServers.serial(`two clusters share a host, and a renewal rolls out no setting: ${engine}`, async (t) => {
   const booted = await bootInstalledServers(t, 3);
   const [h1] = booted.servers;
   const deploy = ['deploy', '--yes', ...programOf(engine)];
   const service = engine === 'etcd' ? 'etcd' : 'quorate';
   const main = await folderWithPlan(t, booted, { engine });
-  const events = await folderWithPlan(t, booted, {
+  const firstHost = { ...booted, servers: [h1] };
+  const events = await folderWithPlan(t, firstHost, {
     engine,
     name: 'events',
     ports: ', clientPort: 3379, peerPort: 3380',
@@ -49,12 +51,13 @@ onServers.serial(`two clusters share hosts, and a renewal rolls out no setting: 
 
   await main.runOk('deploy', '--remove', '--data', '--yes');
   await h1.run(`systemctl restart ${service}-events`);
+  await until('events is healthy', async () => (await events.quorate('status')).code === 0);
   const snapshot = join(events.dir, 'backup.db');
   await events.runOk('snapshot', 'save', snapshot);
   await events.runOk('kv', 'put', '/app/a', 'later');
-  await events.runOk('cert', 'rotate-ca');
+  await events.runOk('cert', 'rotate-ca', '--yes');
   await events.runOk('snapshot', 'restore', snapshot, '--yes');
-  await events.runOk('cert', 'rotate-ca', '--finish');
+  await events.runOk('cert', 'rotate-ca', '--finish', '--yes');
   t.regex(await h1.run('ls /srv/events'), /^retired-/m);
   t.regex((await events.quorate('kv', 'get', '/app/a')).stdout, /event\n$/);
 });

@@ -22,9 +22,10 @@ import { slowMs } from './workstation.ts';
 const atTerminal = onServersWith('tmux');
 const ownEtcd = '/opt/etcd/bin/etcd';
 
-/** Boots three hosts, and starts the wizard. No download can succeed, because the hosts' network has no way out. */
-async function openWizard(t: ExecutionContext) {
-  const network = withCommandHost(t, await bootServers(t, 3));
+/** Boots the hosts, and starts the wizard. No download can succeed, because the hosts' network has no way out. */
+async function openWizard(t: ExecutionContext, count: 1 | 3) {
+  const booted = count === 1 ? await bootServers(t, 1) : await bootServers(t, 3);
+  const network = withCommandHost(t, booted);
   const folder = temporaryFolder(t);
   const environment = ['NO_COLOR=1', `XDG_CACHE_HOME=${folder}/cache`, 'QUORATE_ETCD_MIRROR=http://10.78.0.1'];
   const line = network.admin('env', `--chdir=${folder}`, ...environment, process.execPath, main);
@@ -101,7 +102,7 @@ async function assertChanged(t: ExecutionContext, { network }: Site, path = ownE
 
 atTerminal.serial('the included store needs one step after the wizard', async (t) => {
   endsBroken(t, 'all hosts stay down');
-  const site = await openWizard(t);
+  const site = await openWizard(t, 3);
   await chooseFiles(site, 'included');
   const screen = await confirm(site, 'Write it now', 'Write the files');
   t.notRegex(screen, /can't download/);
@@ -115,7 +116,7 @@ atTerminal.serial('the included store needs one step after the wizard', async (t
 });
 
 atTerminal.serial('after a failed download, etcd from a file needs one step', async (t) => {
-  const site = await openWizard(t);
+  const site = await openWizard(t, 1);
   const { pane } = site;
   await chooseFiles(site, 'etcd');
   await choose(pane, 'Where do the servers get etcd', 'a download');
@@ -130,7 +131,7 @@ atTerminal.serial('after a failed download, etcd from a file needs one step', as
 
 atTerminal.serial("the hosts' own etcd needs one step, and is kept when a setting changes", async (t) => {
   endsBroken(t, 'm1 is uninstalled by hand');
-  const site = await openWizard(t);
+  const site = await openWizard(t, 3);
   const { pane, admin, network } = site;
   await chooseFiles(site, 'etcd');
   await choose(pane, 'Where do the servers get etcd', 'they have it');
@@ -152,8 +153,8 @@ atTerminal.serial("the hosts' own etcd needs one step, and is kept when a settin
   await first.run(`sh install.sh --uninstall --data && test -x ${ownEtcd}`);
 });
 
-atTerminal.serial("the hosts' own etcd is used over SSH, and kept when a setting changes", async (t) => {
-  const site = await openWizard(t);
+atTerminal.serial("a host's own etcd is used over SSH, and kept when a setting changes", async (t) => {
+  const site = await openWizard(t, 1);
   const { pane, admin, network } = site;
   await choose(pane, 'Where will', 'on servers, installed over SSH');
   await choose(pane, 'Engine', 'etcd');
