@@ -67,8 +67,10 @@ access: { roles: [{ name: writer, permissions: [{ access: readwrite, prefix: /ap
   return { booted, machine, addKit, quorate, runOk };
 }
 
-withSchedulers.serial('one pasted line and the code read a key, and set up a kit that renews itself', async (t) => {
-  const { booted, machine, quorate, runOk } = await portalAndMachine(t);
+type Site = Awaited<ReturnType<typeof portalAndMachine>>;
+
+/** One pasted line and the code read a key, and set up a kit that renews itself. */
+async function checkPastedLine(t: ExecutionContext, { booted, machine, quorate, runOk }: Site): Promise<void> {
   await runOk('kv', 'put', '/app/first', 'value');
   const { terminal, code } = JSON.parse((await quorate('invite', 'ann', '--role', 'writer', '--json')).stdout)
     .invitations[0];
@@ -85,10 +87,11 @@ withSchedulers.serial('one pasted line and the code read a key, and set up a kit
   await logIn("touch -d @0 demo-ann-*/ann.crt && systemctl --user start 'quorate*.service' --all");
   t.not(await serial(), first);
   t.is(await logIn('cd demo-ann-* && . ./ann.env && ~/etcdctl put /app/second 1'), 'OK\n');
-});
+  await logIn('cd demo-ann-* && sh renew.sh --stop');
+}
 
-withSchedulers.serial("a service's kit renews after a logout and a reboot", async (t) => {
-  const { machine, addKit } = await portalAndMachine(t);
+/** A service's kit renews after a logout and a reboot. */
+async function checkServiceKits(t: ExecutionContext, { machine, addKit }: Site): Promise<void> {
   const [shop, chat, wiki, root] = [
     await addKit('shop'),
     await addKit('chat'),
@@ -145,6 +148,12 @@ withSchedulers.serial("a service's kit renews after a logout and a reboot", asyn
   }
   t.is(await machine.run("find /etc/systemd /home/*/.config -name 'quorate-renew*'"), '');
   t.is(await wiki.run('crontab -l'), '0 0 * * * true\n');
+}
+
+withSchedulers.serial('kits renew themselves after one pasted line, and after a logout and a reboot', async (t) => {
+  const site = await portalAndMachine(t);
+  await checkPastedLine(t, site);
+  await checkServiceKits(t, site);
 });
 
 withSchedulers.serial('upkeep counts as installed once systemd has run it', async (t) => {

@@ -58,13 +58,14 @@ export const quickStartUnit = (more: string): string =>
   unit(`--data-dir /var/lib/etcd ${tls} ${more}
   --listen-client-urls https://0.0.0.0:2379 --advertise-client-urls https://0.0.0.0:2379`);
 
+export const quickStart: TakeoverCase = {
+  title: 'a quick start: one member that advertises 0.0.0.0, with the default name and peer URL',
+  count: 1,
+  files: () => ({ [unitPath]: quickStartUnit('') }),
+  kept: ['app', 'secondAddress', 'revoked'],
+};
+
 export const takeoverCases: readonly TakeoverCase[] = [
-  {
-    title: 'a quick start: one member that advertises 0.0.0.0, with the default name and peer URL',
-    count: 1,
-    files: () => ({ [unitPath]: quickStartUnit('') }),
-    kept: ['app', 'secondAddress', 'revoked'],
-  },
   {
     title: 'for Kubernetes: three members with one certificate, a CRL, a metrics port and local HTTP',
     count: 3,

@@ -19,7 +19,7 @@ import type { Server } from './servers.ts';
 import { bootServers, onServersWith } from './servers.ts';
 import { refused, stateOf } from './site.ts';
 import type { TakeoverCase } from './takeover-cases.ts';
-import { clients, quickStartUnit, secondAddress, takeoverCases, unitPath } from './takeover-cases.ts';
+import { clients, quickStart, quickStartUnit, secondAddress, takeoverCases, unitPath } from './takeover-cases.ts';
 
 const { serial } = withVersions(['3.4'], onServersWith('etcdctl', 'openssl', 'curl', 'tmux'));
 
@@ -77,35 +77,41 @@ async function workingClients(server: Server): Promise<string[]> {
   return (await Promise.all(attempts)).flat().sort();
 }
 
+/** Adopts the cluster and takes it over. Every client has to keep working or be named, and none may gain access. */
+async function takeOver(t: ExecutionContext, each: TakeoverCase) {
+  const { kept, lost = {}, variables = [], warnings = [] } = each;
+  const { admin, booted, first, readPlan } = await adoptOnServers(t, each);
+  t.deepEqual(await workingClients(first), [...kept, ...Object.keys(lost)].sort());
+
+  const plan = await readPlan();
+  const { stderr } = await admin.quorate('deploy');
+  t.regex(stderr, /no terminal to ask on, so nothing was changed/);
+  const expected = [...Object.values(lost), ...warnings];
+  for (const warning of expected) t.regex(stderr, warning);
+  const unexpected = (stderr.match(/(h1|default) (loses|will) .*/g) ?? []).filter(
+    (line) => !expected.some((warning) => warning.test(line)),
+  );
+  t.deepEqual(unexpected, []);
+  t.notRegex(stderr, /top-secret/);
+  const hasRetention = variables.some((variable) => variable.startsWith('ETCD_AUTO_COMPACTION'));
+  t.is(stderr.includes('members delete the history'), !hasRetention);
+  t.is(await readPlan(), plan);
+
+  t.like(await admin.quorate('apply', '--yes'), { code: 2 });
+  await admin.runOk('cert', 'renew', '--check');
+  await admin.runOk('deploy', '--yes');
+  t.deepEqual(await workingClients(first), kept.toSorted());
+  const environment = (await first.run('cat /proc/$(pidof etcd)/environ')).split('\0');
+  for (const variable of ['ETCD_INITIAL_CLUSTER_TOKEN=etcd', ...variables])
+    t.true(environment.includes(variable), variable);
+  t.is((await admin.quorate('kv', 'get', '/kept')).stdout, '/kept\nyes\n');
+  t.regex(await admin.runOk('deploy'), /: up to date\n/);
+  return { admin, booted, first };
+}
+
 for (const each of takeoverCases)
   serial(`every client keeps working or is named, and none gains access: ${each.title}`, async (t) => {
-    const { kept, lost = {}, variables = [], warnings = [] } = each;
-    const { admin, first, readPlan } = await adoptOnServers(t, each);
-    t.deepEqual(await workingClients(first), [...kept, ...Object.keys(lost)].sort());
-
-    const plan = await readPlan();
-    const { stderr } = await admin.quorate('deploy');
-    t.regex(stderr, /no terminal to ask on, so nothing was changed/);
-    const expected = [...Object.values(lost), ...warnings];
-    for (const warning of expected) t.regex(stderr, warning);
-    const unexpected = (stderr.match(/(h1|default) (loses|will) .*/g) ?? []).filter(
-      (line) => !expected.some((warning) => warning.test(line)),
-    );
-    t.deepEqual(unexpected, []);
-    t.notRegex(stderr, /top-secret/);
-    const hasRetention = variables.some((variable) => variable.startsWith('ETCD_AUTO_COMPACTION'));
-    t.is(stderr.includes('members delete the history'), !hasRetention);
-    t.is(await readPlan(), plan);
-
-    t.like(await admin.quorate('apply', '--yes'), { code: 2 });
-    await admin.runOk('cert', 'renew', '--check');
-    await admin.runOk('deploy', '--yes');
-    t.deepEqual(await workingClients(first), kept.toSorted());
-    const environment = (await first.run('cat /proc/$(pidof etcd)/environ')).split('\0');
-    for (const variable of ['ETCD_INITIAL_CLUSTER_TOKEN=etcd', ...variables])
-      t.true(environment.includes(variable), variable);
-    t.is((await admin.quorate('kv', 'get', '/kept')).stdout, '/kept\nyes\n');
-    t.regex(await admin.runOk('deploy'), /: up to date\n/);
+    await takeOver(t, each);
   });
 
 serial('an unreadable unit or CRL, or a restriction that would be lost, stops the takeover', async (t) => {
@@ -135,35 +141,34 @@ serial('an unreadable unit or CRL, or a restriction that would be lost, stops th
   }
 });
 
-serial('after a takeover, a rotation names the adopted clients, and their certificates can be revoked', async (t) => {
-  const { admin, booted, first } = await adoptOnServers(t, {
-    count: 1,
-    files: () => ({ [unitPath]: quickStartUnit('') }),
-  });
-  await admin.runOk('deploy', '--yes');
-  await admin.runOk('user', 'add', 'revoked', '--role', 'root', '--yes');
-  const revoke = booted.admin(process.execPath, main, 'cert', 'revoke', 'revoked', '--dir', admin.dir);
-  const pane = openPane(t, revoke.flat().map(quoteShell).join(' '));
-  for (const question of [/Revoke these 2 certificates\?/, /Update the hosts/]) {
-    await pane.shows(question);
-    pane.press('y', 'Enter');
-  }
-  await pane.shows(/Restart the members to close them/);
-  t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
-  pane.press('n', 'Enter');
-  await pane.shows(/ended with 2/);
+serial(
+  `adopted clients outlast a takeover, can be revoked, and a rotation names them: ${quickStart.title}`,
+  async (t) => {
+    const { admin, booted, first } = await takeOver(t, quickStart);
+    await admin.runOk('user', 'add', 'revoked', '--role', 'root', '--yes');
+    const revoke = booted.admin(process.execPath, main, 'cert', 'revoke', 'revoked', '--dir', admin.dir);
+    const pane = openPane(t, revoke.flat().map(quoteShell).join(' '));
+    for (const question of [/Revoke these 2 certificates\?/, /Update the hosts/]) {
+      await pane.shows(question);
+      pane.press('y', 'Enter');
+    }
+    await pane.shows(/Restart the members to close them/);
+    t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
+    pane.press('n', 'Enter');
+    await pane.shows(/ended with 2/);
 
-  t.regex(await admin.runOk('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
-  const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
-  t.deepEqual(lockedOut.map(({ name }: { name: string }) => name).sort(), ['admin', 'app', 'server']);
-  const cancelled = await admin.quorate('cert', 'rotate-ca', '--cancel', '--yes');
-  t.is(cancelled.code, 0, cancelled.stderr);
-  t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
-  t.regex(await admin.runOk('deploy'), /: up to date\n/);
-});
+    t.regex(await admin.runOk('cert', 'rotate-ca', '--yes'), /adopted certificates needs a kit: .*app/);
+    const { lockedOut } = JSON.parse((await admin.quorate('cert', 'rotate-ca', '--status', '--json')).stdout);
+    t.deepEqual(lockedOut.map(({ name }: { name: string }) => name).sort(), ['admin', 'app', 'server']);
+    const cancelled = await admin.quorate('cert', 'rotate-ca', '--cancel', '--yes');
+    t.is(cancelled.code, 0, cancelled.stderr);
+    t.deepEqual(await workingClients(first), ['app', 'secondAddress']);
+    t.regex(await admin.runOk('deploy'), /: up to date\n/);
+  },
+);
 
 serial('an invitation works without a takeover, through a portal that runs with DIR', async (t) => {
-  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  const { admin, first } = await adoptOnServers(t, quickStart);
   await admin.runOk('user', 'add', 'app', '--readwrite', '/app/');
   await admin.runOk('bootstrap', '--yes', '--lock-out', 'admin');
   const invited = await admin.quorate('invite', 'kim', '--read', '/kept', '--yes', '--json');
@@ -176,7 +181,7 @@ serial('an invitation works without a takeover, through a portal that runs with 
 });
 
 serial('a takeover installs the portal for an invitation that was created before it', async (t) => {
-  const { admin, first } = await adoptOnServers(t, { count: 1, files: () => ({ [unitPath]: quickStartUnit('') }) });
+  const { admin, first } = await adoptOnServers(t, quickStart);
   await admin.runOk('user', 'add', 'app', '--readwrite', '/app/');
   await admin.runOk('bootstrap', '--yes', '--lock-out', 'admin');
   await appendFile(
