@@ -1,11 +1,12 @@
 // The job of docs/how-to/automation.md is killed before a write to a host, and its DIR is lost. A colleague then revokes
-// a role, and the next job has to finish. QUORATE_TEST_SIZE=large tries every write, from
-// number KILLED_JOB_FIRST on.
+// a role, and the next job has to finish. QUORATE_TEST_SIZE=large tries every write on both
+// engines, from number KILLED_JOB_FIRST on.
 
 import { writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import which from 'which';
 import type { EngineName } from '../../wizard/plan/plan.ts';
+import { bothEngines, testEngine } from '../support/engines.ts';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import '../support/restore-environment.ts';
 import { join } from 'node:path';
@@ -67,7 +68,7 @@ type Site = Awaited<ReturnType<typeof setUp>>;
 
 interface Row {
   readonly title: string;
-  readonly engines?: readonly EngineName[];
+  readonly engines: readonly EngineName[];
   readonly memberCount?: number;
   /** The points that the default size tries. */
   readonly sample: readonly KillPoint[];
@@ -77,9 +78,12 @@ interface Row {
 
 const installationsOf = shared(twoVersions);
 
+const sampledOn = (engine: EngineName): readonly EngineName[] => (triesAll ? bothEngines : [testEngine(engine)]);
+
 const rows: readonly Row[] = [
   {
     title: 'a setting',
+    engines: sampledOn('etcd'),
     sample: [
       { action: 'restart', number: 2 },
       { action: 'restart', number: 3, signal: 'TERM' },
@@ -134,6 +138,7 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a new member',
+    engines: sampledOn('included'),
     memberCount: hostCount - 1,
     sample: [
       { action: 'start', number: 1 },
@@ -149,6 +154,8 @@ const rows: readonly Row[] = [
   },
   {
     title: 'a revocation',
+    // Only etcd also owes a restart.
+    engines: sampledOn('etcd'),
     sample: [
       { action: 'record', number: 1 },
       { action: 'upload_files', number: 3 },
@@ -199,7 +206,7 @@ const tools = onServersWith('git', 'etcdctl', 'python3', 'etcd-3.5');
 const withEtcd = withVersions(triesAll ? ['3.5', '3.6'] : ['3.4'], tools);
 
 for (const row of rows)
-  for (const engine of row.engines ?? (['included', 'etcd'] as const))
+  for (const engine of row.engines)
     (engine === 'etcd' ? withEtcd : tools).serial(
       `after a job is killed during ${row.title}, a revocation works and the next job finishes (${engine})`,
       async (t) => {

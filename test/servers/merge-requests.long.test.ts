@@ -3,6 +3,7 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import type { ExecutionContext } from 'ava';
 import type { EngineName } from '../../wizard/plan/plan.ts';
+import { testEngine } from '../support/engines.ts';
 import { binaryOf, withVersions } from '../support/etcd-releases.ts';
 import { temporaryFolder } from '../support/folders.ts';
 import '../support/restore-environment.ts';
@@ -151,7 +152,8 @@ for (const engine of ['included', 'etcd'] as const)
       const { network, repository, kim, jobKey } = site;
       const work = async (): Promise<void> => {
         await changeUsers(site);
-        await changeSetting(site);
+        // A job treats a setting alike on both engines, and `changeMembers` has one too.
+        if (engine === testEngine('etcd')) await changeSetting(site);
         await changeMembers(site);
         if (engine === 'etcd') await upgradeEtcd(site);
       };
