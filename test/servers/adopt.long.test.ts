@@ -75,12 +75,18 @@ onServers.serial('an etcd that was set up by hand is taken over under load, with
   const checked = await runDoctor((args) => quorate(...args));
   t.not(checked.code, 1, checked.stdout);
   await servers[1]?.run('mkdir -p /var/lib/etcd/member; echo old >/var/lib/etcd/member/other');
-  await underLoad(t, booted, dir, async () => {
-    t.regex(
-      await runOk('deploy', '--yes', '--verbose'),
-      /\d\. h1: take over the etcd that runs there, wait until healthy\n/,
-    );
-  });
+  await underLoad(
+    t,
+    booted,
+    dir,
+    async () => {
+      t.regex(
+        await runOk('deploy', '--yes', '--verbose'),
+        /\d\. h1: take over the etcd that runs there, wait until healthy\n/,
+      );
+    },
+    { pauseMs: 20 },
+  );
   t.is(await etcdctl('get', '/kept'), '/kept\nyes\n');
   t.regex(await runOk('deploy'), /h3 \(10\.78\.0\.13\): up to date\n/);
   t.is((await quorate('cert', 'verify', '--live')).code, 0);

@@ -21,10 +21,16 @@ onServers.test(`each later change of a cluster reaches its hosts: ${engine}`, as
 
   await runOk('user', 'add', 'guest', '--role', 'writer');
   t.is((await quorate('kv', 'put', '/app/x', '1', '--as', 'guest')).code, 0);
-  await underLoad(t, { ...booted, servers: [h1, h2, h3] }, dir, async () => {
-    const revocation = await runOk('cert', 'revoke', 'guest', '--yes');
-    t.is(revocation.includes('restarted the members'), engine === 'etcd', revocation);
-  });
+  await underLoad(
+    t,
+    { ...booted, servers: [h1, h2, h3] },
+    dir,
+    async () => {
+      const revocation = await runOk('cert', 'revoke', 'guest', '--yes');
+      t.is(revocation.includes('restarted the members'), engine === 'etcd', revocation);
+    },
+    { pauseMs: 20 },
+  );
   t.is((await quorate('kv', 'put', '/app/x', '2', '--as', 'guest')).code, 1);
   await runOk('user', 'remove', 'guest', '--yes');
 

@@ -45,10 +45,16 @@ onServers.test('the hosts of etcd close the watches of an ended grant, one membe
   t.teardown(async () => t.log((await journals()).join('\n')));
   const end = Date.now() + 60_000;
   await runOk('user', 'grant', 'tom', 'writer', '--until', new Date(end).toISOString(), '--yes');
-  await underLoad(t, booted, dir, async () => {
-    const areClosed = async () => (await journals()).every((text) => text.includes('closed the watches of tom'));
-    await until('three restarts', areClosed, end + 180_000 - Date.now());
-  });
+  await underLoad(
+    t,
+    booted,
+    dir,
+    async () => {
+      const areClosed = async () => (await journals()).every((text) => text.includes('closed the watches of tom'));
+      await until('three restarts', areClosed, end + 180_000 - Date.now());
+    },
+    { pauseMs: 100 },
+  );
   t.log(`closed ${Math.round((Date.now() - end) / 1000)} s after the date`);
 
   await runOk('kv', 'put', '/app/watched', 'after');
