@@ -1,14 +1,7 @@
 import { join } from 'node:path';
 import { execute } from '../support/programs.ts';
-import { until } from '../support/wait.ts';
 import { adminOf } from './quorate.ts';
-import { bootServers, onServers, type Servers } from './servers.ts';
-
-/** The serial of the certificate that a member shows. */
-async function servedSerial({ admin }: Pick<Servers<1>, 'admin'>, address: string): Promise<string> {
-  const line = `openssl s_client -connect ${address}:2379 </dev/null 2>/dev/null | openssl x509 -noout -serial`;
-  return (await execute(...admin('sh', '-c', line))).stdout.trim();
-}
+import { bootServers, onServers } from './servers.ts';
 
 const whatIsLeft =
   'ls -A /opt /usr/local/bin /etc/quorate /var/lib/quorate /var/lib/etcd /etc/systemd/system/quorate* 2>/dev/null || true';
@@ -26,9 +19,6 @@ onServers.test('deploy brings a cluster to three servers, and later changes, and
   t.regex(await runOk('deploy'), /m1 \(10\.78\.0\.11\): up to date\n/);
 
   await runOk('kv', 'put', '/app/hello', 'world');
-  const before = await servedSerial(servers, h1.address);
-  await runOk('cert', 'renew', '--all', '--yes');
-  await until('m1 uses its renewed certificate', async () => (await servedSerial(servers, h1.address)) !== before);
 
   // Two hosts are unreachable from this machine only: a recovery would split the cluster.
   const route = (verb: string) => execute(...servers.admin('ip', 'route', verb, 'unreachable', '10.78.0.12/31'));

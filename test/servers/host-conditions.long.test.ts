@@ -154,14 +154,19 @@ onServers.serial('both routes leave an etcd that has keys alone when they instal
   t.is(await host.run('./etcdctl get a'), 'a\n1\n');
 });
 
-const replaceable = {
-  'has no keys': startEtcd('etcd'),
-  'was stopped without keys': `${startEtcd('etcd')}; systemctl stop etcd`,
-  'was stopped and has lost its data folder, as the refusal advises': `${stoppedWithKeys}; mv /data/etcd /data/old`,
-};
+/** The routes share the verdict on a stopped etcd, so each of those rows needs only one of them. */
+const replaceable = [
+  ['has no keys', startEtcd('etcd'), ['an installer', 'deploy']],
+  ['was stopped without keys', `${startEtcd('etcd')}; systemctl stop etcd`, ['an installer']],
+  [
+    'was stopped and has lost its data folder, as the refusal advises',
+    `${stoppedWithKeys}; mv /data/etcd /data/old`,
+    ['deploy'],
+  ],
+] as const;
 
-for (const [condition, commands] of Object.entries(replaceable))
-  for (const route of ['an installer', 'deploy'])
+for (const [condition, commands, routes] of replaceable)
+  for (const route of routes)
     onServers.serial(`${route} replaces an etcd that ${condition}, and keeps its unit and data`, async (t) => {
       endsBroken(t, 'a teardown uninstalls the member');
       const { host, network } = await siteOf(t);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { type EngineName, serviceName } from '../../wizard/plan/plan.ts';
 import { engineNames } from '../../wizard/plan/values.ts';
+import { testEngine } from '../support/engines.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
 import { releasedMain } from '../support/released.ts';
 import { until } from '../support/wait.ts';
@@ -28,38 +29,42 @@ async function bootHost(t: ExecutionContext, engine: EngineName) {
   return { network, host, admin, write };
 }
 
+// The update from the last release is predicted on both engines.
+const dryRunEngine = testEngine('etcd');
+
+onServers.serial(`--dry-run predicts what an installer does: ${dryRunEngine}`, async (t) => {
+  endsBroken(t, 'the member stays down');
+  const unit = serviceName({ engine: dryRunEngine });
+  const { host, admin, write } = await bootHost(t, dryRunEngine);
+  await write();
+  const first = await installAsPredicted(t, host);
+  t.regex(first, /would create the system user.*would start m1/s);
+  t.log(first);
+  const setting = 'settings: { max-txn-ops: 200 },';
+  await write(setting);
+  t.regex(await installAsPredicted(t, host), /\+ ETCD_MAX_TXN_OPS="?200.*would restart m1/s);
+  await admin.runOk('cert', 'renew', 'm1', '--yes');
+  await write(setting);
+  t.regex(await installAsPredicted(t, host), /would replace \S+server\.crt.*m1 needs no restart/s);
+  // The path unit copies the certificates once more.
+  await host.run('while systemctl list-jobs | grep -q quorate; do sleep 0.5; done');
+  t.notRegex(await installAsPredicted(t, host), /^would/m);
+
+  const state = await stateOf(host);
+  const removal = await host.run(`mkdir -p /opt/${unit}/by-hand/bin; sh install.sh --uninstall --data --dry-run`);
+  t.regex(removal, /would remove \S+peer\.key.*would remove \/opt.*would delete the data.*result: would change/s);
+  t.notRegex(removal, /by-hand/);
+  t.is(await stateOf(host), state);
+
+  // This machine can't tell that a stopped member is installed.
+  await host.run(`systemctl stop ${unit}`);
+  await write('systemd: { Service: { User: other } },');
+  for (const option of ['--dry-run', ''])
+    await t.throwsAsync(host.run(`sh install.sh ${option}`), { message: /can't be changed to other/ });
+});
+
 for (const engine of engineNames) {
   const unit = serviceName({ engine });
-
-  onServers.serial(`--dry-run predicts what an installer does: ${engine}`, async (t) => {
-    endsBroken(t, 'the member stays down');
-    const { host, admin, write } = await bootHost(t, engine);
-    await write();
-    const first = await installAsPredicted(t, host);
-    t.regex(first, /would create the system user.*would start m1/s);
-    t.log(first);
-    const setting = 'settings: { max-txn-ops: 200 },';
-    await write(setting);
-    t.regex(await installAsPredicted(t, host), /\+ ETCD_MAX_TXN_OPS="?200.*would restart m1/s);
-    await admin.runOk('cert', 'renew', 'm1', '--yes');
-    await write(setting);
-    t.regex(await installAsPredicted(t, host), /would replace \S+server\.crt.*m1 needs no restart/s);
-    // The path unit copies the certificates once more.
-    await host.run('while systemctl list-jobs | grep -q quorate; do sleep 0.5; done');
-    t.notRegex(await installAsPredicted(t, host), /^would/m);
-
-    const state = await stateOf(host);
-    const removal = await host.run(`mkdir -p /opt/${unit}/by-hand/bin; sh install.sh --uninstall --data --dry-run`);
-    t.regex(removal, /would remove \S+peer\.key.*would remove \/opt.*would delete the data.*result: would change/s);
-    t.notRegex(removal, /by-hand/);
-    t.is(await stateOf(host), state);
-
-    // This machine can't tell that a stopped member is installed.
-    await host.run(`systemctl stop ${unit}`);
-    await write('systemd: { Service: { User: other } },');
-    for (const option of ['--dry-run', ''])
-      await t.throwsAsync(host.run(`sh install.sh ${option}`), { message: /can't be changed to other/ });
-  });
 
   onServers.serial(`a host of the last release takes the update with at most one restart: ${engine}`, async (t) => {
     const { network, host, admin, write } = await bootHost(t, engine);
