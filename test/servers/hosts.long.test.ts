@@ -3,8 +3,8 @@ import { delimiter, join } from 'node:path';
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
 import { temporaryFolder } from '../support/folders.ts';
-import { adminAt, adminOf, programOf } from './quorate.ts';
-import { bootServers, onServers, type Servers } from './servers.ts';
+import { type AdminMachine, adminAt, adminOf, programOf, withCommandHost } from './quorate.ts';
+import { bootServers, onServers } from './servers.ts';
 
 const engine = testEngine();
 
@@ -29,12 +29,13 @@ const [unit, program] = [serviceName({ engine }), programOf(engine)];
 onServers.test(
   `a connection that is lost in any step is reported, and the next command goes on: ${engine}`,
   async (t) => {
-    const booted = await bootServers(t, 3);
+    const booted = withCommandHost(t, await bootServers(t, 3));
     const bin = temporaryFolder(t);
     await writeFile(join(bin, 'ssh'), losingSsh, { mode: 0o755 });
-    const admin: Servers<3>['admin'] = (...words) =>
-      booted.admin('env', `PATH=${bin}${delimiter}${process.env.PATH}`, ...words);
-    const { dir, quorate, runOk } = adminAt(t, { admin }, (await adminOf(t, booted, engine)).dir);
+    const { admin, runCommand } = booted;
+    const environment = { PATH: `${bin}${delimiter}${process.env.PATH}` };
+    const machine: AdminMachine = { admin, runCommand: (args) => runCommand(args, environment) };
+    const { dir, quorate, runOk } = adminAt(t, machine, (await adminOf(t, booted, engine)).dir);
     const deployLosing = async (steps: readonly string[], ...words: readonly string[]): Promise<void> => {
       for (const step of steps) {
         await writeFile(join(bin, 'step'), step);

@@ -21,7 +21,7 @@ const setups = {
 
 for (const engine of engineNames)
   onServers.serial(`a cluster keeps its account, wildcard name and organization for life: ${engine}`, async (t) => {
-    const network = withCommandHost(t, await bootServers(t, 3));
+    const network = withCommandHost(t, await bootServers(t, 2));
     const [host] = network.servers;
     const { fields, group, data } = setups[engine];
     const unit = serviceName({ engine });
@@ -30,9 +30,8 @@ for (const engine of engineNames)
     const planFile = join(admin.dir, 'quorate.yaml');
     await appendFile(planFile, 'pki: { organization: Acme Ltd, nameConstraints: true }\nupkeep: { onHosts: true }\n');
     await appendFile(join(dirname(network.sshConfig), 'hosts'), `${host.address} a.etcd.example.org\n`);
-    // The third host lacks the account.
-    for (const each of network.servers.slice(0, 2))
-      await each.run('useradd --system --gid users svc-etcd && useradd --gid users --groups staff neighbour');
+    // The second host lacks the account.
+    await host.run('useradd --system --gid users svc-etcd && useradd --gid users --groups staff neighbour');
     const readAccounts = (): Promise<string> => host.run('cat /etc/passwd /etc/group');
     const accounts = await readAccounts();
 
