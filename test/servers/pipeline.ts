@@ -17,10 +17,10 @@ import { serveOnNetwork } from './workstation.ts';
 
 const page = readFileSync('docs/how-to/automation.md', 'utf8');
 const [, reviewJob = ''] = /run: (git show .*)/.exec(page) ?? [];
-const [, applyJob = ''] = /^ +- (quorate apply .*)/m.exec(page) ?? [];
+export const [, applyJob = ''] = /^ +- (quorate apply .*)/m.exec(page) ?? [];
 
 /** The job of 0.10.0's manual. */
-const releasedJob = `set -eu
+export const releasedJob = `set -eu
 export QUORATE_DIR="$(mktemp -d)"
 trap 'rm -rf "$QUORATE_DIR"' EXIT
 cp -R quorate/. "$QUORATE_DIR"
