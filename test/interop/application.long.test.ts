@@ -56,7 +56,7 @@ requires('go-with-etcd').serial(
 async function countRunsWithStepBack(t: ExecutionContext, engine: EngineName, outage: Outage): Promise<number> {
   const cluster = await startCluster(t, engine);
   let count = 0;
-  for (let run = 0; run < sized(4, 30); run++) {
+  for (let run = 0; run < sized(10, 30); run++) {
     const report = await leaderOutage(cluster, outage, run);
     t.like(report, { lostEvents: 0, repeatedEvents: 0 }, engine);
     t.notDeepEqual(report.failures, {}, `${engine}: no call has timed out, so the run proves nothing`);

@@ -41,7 +41,7 @@ tools.serial(
   async (t) => {
     const cluster = await Cluster.create(t, 'servers', engine, 2);
     const prefix = 'access.roles[writer].permissions[0].prefix';
-    await cluster.edit([set(prefix, '/'), set('pki.keyType', 'ecdsa-p256')]);
+    await cluster.edit([set(prefix, '/')]);
     await startCluster(cluster);
     await request(cluster, oldKit(cluster, 'app'), 'put /other x');
 

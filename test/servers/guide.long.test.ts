@@ -1,7 +1,8 @@
+import type { ExecutionContext } from 'ava';
 import { guidePages, shellCommandsOf } from '../support/guide.ts';
 import { answer, choose } from '../support/tmux.ts';
 import { until } from '../support/wait.ts';
-import { bootServers, newerSystem, newerSystemCommand, onServersWith } from './servers.ts';
+import { bootServers, newerSystem, newerSystemCommand, onServersWith, type Servers } from './servers.ts';
 import { giveKey, installQuorate, openShell, type Shell, slowMs } from './workstation.ts';
 
 async function answerWizard(shell: Shell): Promise<void> {
@@ -21,23 +22,27 @@ async function confirmAll(shell: Shell): Promise<void> {
   }
 }
 
-// That system is stricter than the Debian of the other journeys.
+async function followGuide(t: ExecutionContext, booted: Servers<4>): Promise<void> {
+  const [h1, h2, h3, laptop] = booted.servers;
+  await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], '')]);
+  await laptop.run("umask 022; echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
+  const shell = openShell(t, booted, laptop);
+  for (const line of guidePages.flatMap(shellCommandsOf)) {
+    await shell.start(line.replaceAll('@10.0.0.', '@10.78.0.1'));
+    if (line.startsWith('quorate init admin@')) await answerWizard(shell);
+    await confirmAll(shell);
+    await shell.ends();
+  }
+  t.regex(await shell.run('quorate user list'), /billing.*patroni/s);
+  t.regex(await shell.run('etcdctl get /app/example'), /^1$/m);
+  await h1.run('systemctl is-active quorate');
+}
+
+onServersWith('tmux').serial("the guide's seven pages run one after another, in one shell and one folder", async (t) =>
+  followGuide(t, await bootServers(t, 4)),
+);
+
 onServersWith('tmux', newerSystemCommand).serial(
-  "the guide's pages run in one shell and one folder, with uutils, sudo-rs and umask 077",
-  async (t) => {
-    const booted = await bootServers(t, 4, newerSystem());
-    const [h1, h2, h3, laptop] = booted.servers;
-    await Promise.all([installQuorate(booted, laptop), giveKey(laptop, [h1, h2, h3], '')]);
-    await laptop.run("umask 022; echo 'StrictHostKeyChecking accept-new' >/home/admin/.ssh/config");
-    const shell = openShell(t, booted, laptop);
-    for (const line of guidePages.flatMap(shellCommandsOf)) {
-      await shell.start(line.replaceAll('@10.0.0.', '@10.78.0.1'));
-      if (line.startsWith('quorate init admin@')) await answerWizard(shell);
-      await confirmAll(shell);
-      await shell.ends();
-    }
-    t.regex(await shell.run('quorate user list'), /billing.*patroni/s);
-    t.regex(await shell.run('etcdctl get /app/example'), /^1$/m);
-    await h1.run('systemctl is-active quorate');
-  },
+  "the guide's pages run with uutils, sudo-rs and umask 077",
+  async (t) => followGuide(t, await bootServers(t, 4, newerSystem())),
 );

@@ -1,6 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { execute } from '../support/programs.ts';
-import { sized } from '../support/size.ts';
 import { until } from '../support/wait.ts';
 import { adminOf } from './quorate.ts';
 import { bootServers, onServers } from './servers.ts';
@@ -36,7 +35,7 @@ onServers.test('a deploy ends when a host gets unreachable, and names it; the ne
   // While members restart. The others serve.
   const readRuns = () =>
     Promise.all(booted.servers.map((server) => server.run('systemctl show -p InvocationID quorate')));
-  for (const count of sized([1], [1, 2])) {
+  for (const count of [1, 2]) {
     const before = await readRuns();
     const haveRestarted = async () => (await readRuns()).filter((run) => !before.includes(run)).length >= count;
     await cutAfter(() => until(`${count} of the members have restarted`, haveRestarted, 180_000), '--restart');

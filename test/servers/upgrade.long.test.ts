@@ -46,7 +46,7 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
   };
 
   await deployFrom(older);
-  const upgradeAndGoBack = async (): Promise<void> => {
+  await underLoad(t, booted, dir, async () => {
     for (const [options, now] of [
       [[], newerVersion],
       [['--program', olderArchive], version()],
@@ -59,8 +59,7 @@ onServers.test('Quorate is upgraded under load, and goes back, one member at a t
       t.is(restarts.at(-1)?.name, leaderBefore);
       for (const { run } of restarts) t.true(run.startsWith(`/opt/quorate/${now}-`), run);
     }
-  };
-  await underLoad(t, booted, dir, upgradeAndGoBack, { pauseMs: 100 });
+  });
   // All three are kept, the archive by its own digest, and the command is that of the members.
   const [h1] = servers;
   t.regex(

@@ -2,7 +2,6 @@ import { readFile } from 'node:fs/promises';
 import { checkOneCluster } from '../edits/observe.ts';
 import { onServersWith } from '../servers/servers.ts';
 import { withAllVersions } from '../support/etcd-releases.ts';
-import { sized } from '../support/size.ts';
 import { countBackups, testUpgrades } from './journeys.ts';
 import { besideWriter, changeTo, curl, expectNoPanic, install, startWith } from './versions.ts';
 
@@ -10,8 +9,7 @@ const tools = onServersWith('etcdctl', 'curl');
 const { serial: test } = withAllVersions(tools);
 
 test('a new cluster goes from etcd 3.4 to 3.7 and back to 3.5 beside a writer', async (t) => {
-  // With the default of etcd 3.5, the preparation for 3.6 appends 100,000 entries.
-  const cluster = await startWith(t, 'servers', '3.4', sized<object>({ 'snapshot-count': 10_000 }, {}));
+  const cluster = await startWith(t, 'servers', '3.4');
   const plan = await readFile(cluster.planFile, 'utf8');
   // As a load balancer does. etcd 3.4 logs these requests in a form at which 3.6 panics.
   await curl(cluster, '/health');

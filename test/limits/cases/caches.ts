@@ -46,7 +46,6 @@ export const cacheCases: readonly LimitCase[] = [
   {
     subject: 'remembered counts of paginated ranges',
     limit: 10_000,
-    factors: [sized(1.125, 2)],
     async cross({ client }, lists) {
       const keysPerList = 10;
       await fill(client, lists + keysPerList);
@@ -66,7 +65,6 @@ export const cacheCases: readonly LimitCase[] = [
   {
     subject: 'remembered runs of deleted keys',
     limit: 4096,
-    factors: [sized(1.125, 2)],
     async cross({ client }, runs) {
       // One key remains, and the following 33 are deleted.
       const stride = 34;
@@ -102,7 +100,6 @@ export const cacheCases: readonly LimitCase[] = [
   {
     subject: 'verified JSON Web Tokens',
     limit: 4096,
-    factors: [sized(1.125, 2)],
     ...withAuth,
     cross: ({ client }, count) =>
       inBatches(count, 100, async (n) => client.get('k', { token: await signToken('root', n) })),

@@ -120,7 +120,6 @@ export const connectionCases: readonly LimitCase[] = [
   {
     subject: 'open gateway streams; other gateway calls',
     limit: 4096,
-    factors: [sized(1.125, 2)],
     cross: (scene, calls) => spread(scene, { calls, perConnection: 1000 }, watchThroughGateway),
     refusal: /^HTTP 429$/,
     log: /too many open streams/,

@@ -1,5 +1,4 @@
 import { kvMethods, leaseMethods } from '../../../cluster/wire/services.ts';
-import { sized } from '../../support/size.ts';
 import { until } from '../../support/wait.ts';
 import { type Client, encode, type Outcome, onResponses, outcomeOf } from '../client.ts';
 import type { LimitCase } from '../limit-case.ts';
@@ -64,7 +63,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'pending writes, linearizable reads, renewals',
     variant: 'writes',
     limit: 50_000,
-    factors: [sized(1.2, 2)],
     ...patientCluster,
     cross: (scene, count) => pileUp(scene, count, (client) => client.put('k')),
     refusal: /too many requests/,
@@ -74,7 +72,6 @@ export const consensusCases: readonly LimitCase[] = [
     subject: 'pending writes, linearizable reads, renewals',
     variant: 'reads',
     limit: 50_000,
-    factors: [sized(1.2, 2)],
     ...patientCluster,
     cross: (scene, count) => pileUp(scene, count, (client) => client.call(kvMethods.range, { key })),
     refusal: /too many requests/,

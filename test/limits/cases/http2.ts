@@ -2,7 +2,6 @@ import type { ClientHttp2Stream } from 'node:http2';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { kvMethods, leaseMethods, watchMethods } from '../../../cluster/wire/services.ts';
 import { callFrames, frame, opening } from '../../support/raw-http2.ts';
-import { sized } from '../../support/size.ts';
 import { type Client, encode, type Outcome, outcomeOf } from '../client.ts';
 import type { LimitCase } from '../limit-case.ts';
 import { atOnce, inBatches, kibibyte, openWatch, sendAndWait, startInBatches, times } from '../loads.ts';
@@ -133,7 +132,6 @@ export const http2Cases: readonly LimitCase[] = [
   {
     subject: 'open streams per connection',
     limit: 32_768,
-    factors: [sized(1.125, 2)],
     cross: async ({ client }, count) => [
       ...(await inBatches(count, 1000, () => openWatch(client))),
       await client.put('k'),

@@ -15,7 +15,7 @@ import { sized, testSeed } from '../../../support/size.ts';
 
 const { test } = requires('etcd', 'etcdctl', 'curl');
 
-const rounds = sized(4, 40);
+const rounds = sized(6, 40);
 const quotaOf = (round: number): number => 2 ** 30 + round * 2 ** 20;
 
 /** Each round changes a setting, moves a role to another prefix, and replaces a user. */
@@ -24,7 +24,6 @@ const planOf = (engine: string, members: TestCluster['members'], round: number):
     version: 1,
     cluster: { name: 'demo', ...engineFields(engine), settings: { 'quota-backend-bytes': quotaOf(round) } },
     members: members.map((member) => ({ ...member, host: '127.0.0.1' })),
-    pki: { keyType: 'ecdsa-p256' },
     access: {
       roles: [{ name: 'writer', permissions: [{ access: 'readwrite', prefix: `/r${round}/` }] }],
       users: ['app', `u${round}`].map((name) => ({ name, roles: ['writer'] })),

@@ -6,9 +6,8 @@ import { rootClient, type TestCluster } from '../../../support/local-cluster.ts'
 import { freePort } from '../../../support/ports.ts';
 import { prepared } from '../../../support/prepared-cluster.ts';
 import { requires } from '../../../support/required-tools.ts';
-import { sized } from '../../../support/size.ts';
 
-const rounds = sized(4, 10);
+const rounds = 10;
 
 async function leaderOf(t: ExecutionContext, cluster: TestCluster) {
   const client = rootClient(t, cluster);
@@ -19,7 +18,7 @@ async function leaderOf(t: ExecutionContext, cluster: TestCluster) {
 }
 
 test.serial('removing the leader of the included store fails no write with a limit of 2 s', async (t) => {
-  const { cluster, runOk } = await prepared(t, { count: 3, keyType: 'ecdsa-p256' });
+  const { cluster, runOk } = await prepared(t, { count: 3 });
   await runOk('up -d');
   const failures: string[] = [];
   for (let round = 0; round < rounds; round += 1) {
@@ -47,7 +46,7 @@ test.serial('removing the leader of the included store fails no write with a lim
 
 // etcd drops a write that reaches its leader during the transfer, so a steady writer can't show this.
 requires('etcd').serial("etcd's leader hands over before it is removed", async (t) => {
-  const { cluster, runOk } = await prepared(t, { engine: 'etcd', count: 3, keyType: 'ecdsa-p256' });
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd', count: 3 });
   await runOk('up -d');
   const leader = await leaderOf(t, cluster);
   await runOk(`member remove ${leader.name} --yes`);
@@ -57,7 +56,7 @@ requires('etcd').serial("etcd's leader hands over before it is removed", async (
 });
 
 requires('etcd').serial('member add names the member without which etcd takes no other', async (t) => {
-  const { cluster, runOk } = await prepared(t, { engine: 'etcd', count: 3, keyType: 'ecdsa-p256' });
+  const { cluster, runOk } = await prepared(t, { engine: 'etcd', count: 3 });
   await runOk('up -d');
   await runOk('down m2');
   const refused = await cluster.run(['member', 'add', 'm4', `127.0.0.1:${await freePort()},${await freePort()}`]);

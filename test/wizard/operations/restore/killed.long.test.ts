@@ -8,14 +8,14 @@ import { requires } from '../../../support/required-tools.ts';
 import { seededRandom } from '../../../support/seeded-random.ts';
 import { sized, testSeed } from '../../../support/size.ts';
 
-const rounds = sized(5, 60);
+const rounds = sized(12, 60);
 
 for (const engine of bothEngines)
   requires('etcd', 'etcdctl').test(
     `${engine}: a killed restore completes when it is repeated, and the cluster runs`,
     async (t) => {
       const random = seededRandom(testSeed);
-      const { cluster, runOk } = await prepared(t, { engine, count: 3, keyType: 'ecdsa-p256' });
+      const { cluster, runOk } = await prepared(t, { engine, count: 3 });
       const root = etcdctlFor(asUser(cluster, 'root'));
       const restore = ['snapshot', 'restore', cluster.at('saved.db'), '--yes'];
       await runOk('up -d');

@@ -3,7 +3,6 @@
 import { asUser, etcdctlFor, isAllowed } from '../../../support/etcdctl.ts';
 import { fc } from '../../../support/fast-check.ts';
 import { requires } from '../../../support/required-tools.ts';
-import { sized } from '../../../support/size.ts';
 import { portalHere } from '../here.ts';
 import { runOk } from '../kits.ts';
 import { signInWithLink } from './site.ts';
@@ -12,7 +11,7 @@ const users = ['ann', 'bob', 'cy', 'dee'];
 const roles = ['r1', 'r2', 'r3'];
 const bounds = ['/', '/a', '/a/', '/a/b', '/ä/', 'b'];
 const keys = [...bounds, '/a/b/c', '/a0', '/ä/x', 'c'];
-const rounds = sized(2, 30);
+const rounds = process.env.QUORATE_TEST_SIZE === 'large' ? 30 : 4;
 
 const [user, role, bound] = [users, roles, bounds].map((values) => fc.constantFrom(...values)) as [
   fc.Arbitrary<string>,
