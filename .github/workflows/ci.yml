@@ -124,4 +124,4 @@ jobs:
       - run: >-
           npm test -- test/lifecycle/written.integration.test.ts
           test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts
-          test/wizard/operations/{members/idle-cluster,restore/membership,rotation/*}.long.test.ts
+          test/wizard/operations/{apply/record,members/{idle-cluster,restart},restore/{ended-access,membership},{rotation,users}/*}.long.test.ts

@@ -1,4 +1,4 @@
-// The leader ends grants. Time is simulated here; test/wizard/access/end-dates.integration.test.ts has real members.
+// The leader ends grants. Time is simulated here; test/wizard/access/end-dates.long.test.ts has real members.
 
 import test, { type ExecutionContext } from 'ava';
 import type { AccessDeclaration, Action } from '../../cluster/operations/action.ts';

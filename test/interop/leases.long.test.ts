@@ -1,5 +1,3 @@
-// Needs its own process: its members would keep running during the tests of other files.
-
 import { requires } from '../support/required-tools.ts';
 import { Comparison } from './comparison.ts';
 

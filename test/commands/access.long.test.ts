@@ -1,5 +1,3 @@
-// Needs its own process: it takes minutes.
-
 import test from 'ava';
 import { shared } from '../support/shared-fixture.ts';
 import { findProblemsOfRow } from './columns.ts';

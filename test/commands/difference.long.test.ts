@@ -1,5 +1,3 @@
-// Needs its own process: it takes a minute.
-
 import type { ExecutionContext } from 'ava';
 import type { EtcdClient } from '#cluster';
 import type { AccessDifference } from '../../wizard/access/access-difference.ts';

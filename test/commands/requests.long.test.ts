@@ -1,5 +1,3 @@
-// Needs its own process: it takes half a minute.
-
 import { writeFileSync } from 'node:fs';
 import test from 'ava';
 import { parse, stringify } from 'yaml';
