@@ -27,6 +27,9 @@ test("the portal holds a leaver's name until the adopted etcd reads the revocati
 
   await copyFile(join(dir, 'pki/ca.crl.der'), cluster.crlFile);
   await cluster.restart({ readsCrl: true });
+  // A restart counts once Quorate has seen that the process before it had the list.
+  await run(2, 'restart');
+  await cluster.restart();
   await run(0, 'apply', '--live', '--yes');
   await portal.requests.authorize(request);
   await run(0, 'user', 'approve', 'sam', '--yes');

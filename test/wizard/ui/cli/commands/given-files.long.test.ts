@@ -37,7 +37,8 @@ test('a pipe and a device are refused wherever a file is named', async (t) => {
       const run = start(given, '', { QUORATE_DIR: folder });
       const timer = setTimeout(() => run.kill('SIGKILL'), endsMs);
       const { code, stderr } = await run.ended.finally(() => clearTimeout(timer));
-      t.true(code === 1 || code === 64, `${given.join(' ')}: ${code} ${stderr}`);
+      // As etcd does, a member exits with 2 for an invalid flag.
+      t.true(code === 1 || code === (words[0] === 'serve' ? 2 : 64), `${given.join(' ')}: ${code} ${stderr}`);
       t.true(stderr.includes(file) && !stderr.includes('bug in quorate'), `${given.join(' ')}: ${stderr}`);
     }
   }
