@@ -142,12 +142,12 @@ admins: [${keys.colleague.entry}, ${keys.ci.entry}]
     );
 
     await install(t, booted, machine, main);
-    t.regex(await quorate('status || true'), /not upgraded yet: (m1, m2, m3|the hosts' programs)/);
+    t.regex(await shell('quorate status 2>&1 || true'), /not upgraded yet: (m1, m2, m3|the hosts' programs)/);
     await underLoad(t, hosts, dir, async () => {
       await quorate('snapshot save');
       t.regex(await quorate('apply --yes'), /demo matches its plan/);
       t.false(await isWatching());
-      t.notRegex(await quorate('status || true'), /not upgraded|restart/);
+      t.notRegex(await shell('quorate status 2>&1 || true'), /not upgraded|restart/);
       await quorate('user renew invited');
       await onboard('newcomer');
       await addRole('unchanged-job');

@@ -83,7 +83,8 @@ requires('etcdctl', 'curl', 'openssl', 'tmux').serial(
       ])
         await runOk(t, cluster, ...line.split(' '), '--yes');
       t.regex(await runOk(t, cluster, 'status'), /pending edits of .*access\.users\[shop\]/);
-      for (const line of ['up --detach', 'upkeep']) await runOk(t, cluster, ...line.split(' '));
+      t.regex((await exits(t, cluster, 2, 'up', '--detach')).stderr, /access that the plan withdraws still works/);
+      await runOk(t, cluster, 'upkeep');
       await cluster.run(['doctor', '--fix']);
       for (const line of ['apply', 'bootstrap', 'access apply'])
         t.regex(

@@ -176,7 +176,10 @@ inBrowser("a name leads to that user's history, and a role to its holders", asyn
   await runOk(t, cluster, 'invite', 'teddy', '--read', '/news/');
   await runOk(t, cluster, 'user', 'add', 'writer2', '--role', 'teddy-reader');
   await openAdminPage(scene, '?q=ted');
-  await page.getByRole('link', { name: 'ted', exact: true }).click();
+  await page
+    .getByRole('row', { name: /^ted Roles / })
+    .getByRole('link', { name: 'ted', exact: true })
+    .click();
   await heading(page, '2 events of ted');
   await page.getByRole('searchbox').fill('invited');
   await press(page, 'Search');

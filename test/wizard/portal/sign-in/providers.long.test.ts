@@ -25,7 +25,10 @@ async function setUp(t: ExecutionContext) {
   const { auth } = rootClient(t, here.cluster);
   const use = async (behaviour: Behaviour, more?: object): Promise<void> => {
     state.behaviour = behaviour;
-    if (more !== undefined) await here.configure({ signIn: { ...settings, ...more } });
+    if (more === undefined) return;
+    // Without a new comment, a return to earlier settings would be refused as an outdated plan.
+    here.cluster.writePlan((text) => `${text}# ${crypto.randomUUID()}\n`);
+    await here.configure({ signIn: { ...settings, ...more } });
   };
   /** @returns the reason in the portal's log */
   const refusal = async (): Promise<string> => {
