@@ -11,7 +11,7 @@ import { type DoctorFinding, doctorErrorFinding, doctorWarningFinding } from '..
 import type { Workspace } from '../../members/workspace.ts';
 import { enforcerOf } from '../../plan/enforcer.ts';
 import { formatNames } from '../../util/format.ts';
-import { startPortalHint } from './services.ts';
+import { startPortalHint, unlessUnreadable } from './services.ts';
 
 /** With an error of these codes, `status` exits with 1. */
 export const isLateAccess = ({ code, severity }: DoctorFinding): boolean =>
@@ -56,12 +56,16 @@ export async function findLateAccess(
     const what = `the process that enforces end dates is not running, so the access of ${formatHolders(dated)} would not end`;
     const hint = [{ text: 'to start it', command: ['up', '--detach'] }];
     findings.push(doctorErrorFinding('end-date-unenforced', 'users', what, hint));
-  } else if (enforcer === 'portal' && dated.length > 0 && !(await isPortalRunning(plan, workspace))) {
-    const what = `the portal, which enforces end dates, does not respond, so the access of ${formatHolders(dated)} may not end`;
-    findings.push(doctorErrorFinding('end-date-unenforced', 'users', what, startPortalHint(plan, dir)));
   } else if (overdue.length > 0) {
     const what = `the end date of ${formatHolders(overdue)} has passed, but etcd still has the role, and serves open connections`;
     findings.push(doctorErrorFinding('end-date-unenforced', 'users', what, [{ command: ['apply', '--live'] }]));
+  } else if (
+    enforcer === 'portal' &&
+    dated.length > 0 &&
+    !(await isPortalRunning(plan, workspace).catch(unlessUnreadable))
+  ) {
+    const what = `the portal, which enforces end dates, does not respond, so the access of ${formatHolders(dated)} may not end`;
+    findings.push(doctorErrorFinding('end-date-unenforced', 'users', what, startPortalHint(plan, dir)));
   }
 
   const late = owed.unattended.filter(({ at }) => !hasJob || Date.parse(at) + closingTimeMs <= now);

@@ -110,7 +110,7 @@ export async function observeServices(
   };
 }
 
-function unlessUnreadable(error: unknown): undefined {
+export function unlessUnreadable(error: unknown): undefined {
   if (error instanceof PkiError || (error instanceof WizardError && error.code !== 'cancelled')) return undefined;
   throw error;
 }

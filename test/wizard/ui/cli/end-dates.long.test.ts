@@ -161,6 +161,7 @@ test('status fails before a date while the portal that enforces it is down, and 
   const { code, stderr } = await runHere(onDir('status'));
   t.is(code, 1);
   t.regex(stderr, /does not respond, so the access of kim may not end\n.*quorate portal --detach/s);
+  t.regex((await runHere(onDir('status'), 1)).stderr, /the end date of kim has passed/);
   await runOk('portal --detach');
   await runOk('status');
 });
