@@ -1,6 +1,6 @@
 // Builds the list of problems that `status`, `doctor` and the menu all show. Pure.
 
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { needsRenewal } from '../../certificates/due.ts';
 import { revokedServerFindings, withExpiryFindings } from '../../doctor/expiry.ts';
 import {
@@ -61,10 +61,12 @@ export function findProblems(health: Health, now: Date): readonly DoctorFinding[
 function pathsReportedElsewhere({ plan, dir, cluster, inventory, examination = [] }: Health): ReadonlySet<string> {
   const isClockBehind = inventory[0]?.standing === 'not-yet-valid';
   const invalid = inventory.filter((entry) => needsRenewal(entry) || isClockBehind);
-  const hasBrokenMember = ifReadable(cluster)?.report.members.some(({ reason }) => reason !== undefined);
+  const members = ifReadable(cluster)?.report.members ?? [];
+  const sound = members.filter(({ reason }) => reason === undefined).map(({ name }) => name);
+  const dataFolders = sound.length < members.length ? runtimeFor(plan).layout.dataFolders() : [];
   const paths = [
     ...invalid.map(({ where }) => where),
-    ...(hasBrokenMember ? runtimeFor(plan).layout.dataFolders() : []),
+    ...dataFolders.filter((path) => !sound.includes(basename(path))),
   ];
   return new Set([...examination.map(({ where }) => where), ...paths.map((path) => join(dir, path))]);
 }

@@ -1,4 +1,4 @@
-import { rmSync } from 'node:fs';
+import { renameSync, rmSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import test from 'ava';
 import { testEngine } from '../../../support/engines.ts';
@@ -45,6 +45,8 @@ const emptied = (engine: EngineName) => async (t: ExecutionContext) => {
   );
   rmSync(cluster.at('data/m2'), { recursive: true, force: true });
   t.deepEqual((await cluster.run(['status'])).stderr.match(/^hint: .*/gm), [`hint: ${replace}`]);
+  renameSync(cluster.at('data/m3'), cluster.at('../m3'));
+  t.regex((await cluster.run(['status'])).stderr, /data\/m3: missing/);
 };
 
 requires('etcd').test(
