@@ -124,4 +124,4 @@ jobs:
       - run: >-
           npm test -- test/lifecycle/written.integration.test.ts
           test/wizard/operations/{apply,members,restore,rotation,users}/*.integration.test.ts
-          test/wizard/operations/{apply/record,members/{idle-cluster,restart},restore/{ended-access,membership},{rotation,users}/*}.long.test.ts
+          test/wizard/operations/{apply/{bad-plan,record},members/{idle-cluster,preflight,restart},restore/{ended-access,membership,present-data},{rotation,users}/*}.long.test.ts

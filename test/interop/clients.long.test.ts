@@ -1,4 +1,3 @@
-// Needs its own process: its members would keep running during the tests of other files.
 
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
