@@ -143,7 +143,7 @@ admins: [${keys.colleague.entry}, ${keys.ci.entry}]
 
     await install(t, booted, machine, main);
     t.regex(await shell('quorate status 2>&1 || true'), /not upgraded yet: (m1, m2, m3|the hosts' programs)/);
-    await underLoad(t, hosts, dir, async () => {
+    const upgrade = async (): Promise<void> => {
       await quorate('snapshot save');
       t.regex(await quorate('apply --yes'), /demo matches its plan/);
       t.false(await isWatching());
@@ -156,7 +156,8 @@ admins: [${keys.colleague.entry}, ${keys.ci.entry}]
       await runJob(applyJob);
       await quorate('pull --dir colleague --identity colleague.txt');
       await quorate('user add last --role writer --until 1d --yes --dir colleague');
-    });
+    };
+    await underLoad(t, hosts, dir, upgrade, { pauseMs: 200 });
 
     const programs = [await programOf(h1, 'quorate-portal')];
     if (engine === 'included') for (const host of hosts.servers) programs.push(await programOf(host, 'quorate'));
