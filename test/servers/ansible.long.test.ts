@@ -6,6 +6,7 @@ import type { ExecutionContext } from 'ava';
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { testEngine } from '../support/engines.ts';
 import { endsBroken } from '../support/final-checks/index.ts';
+import { codeBlocks } from '../support/markdown.ts';
 import { execute } from '../support/programs.ts';
 import { main } from '../support/quorate.ts';
 import { releasedMain } from '../support/released.ts';
@@ -33,7 +34,8 @@ async function bootSite(t: ExecutionContext, manual: string) {
   const network = withCommandHost(t, await bootServers(t, 3));
   const admin = await folderWithPlan(t, network, { engine, run: 'systemd, filesOnly: true, settings: {}' });
   const { dir } = admin;
-  await writeFile(join(dir, 'store.yaml'), /```yaml\n([^`]*)```/.exec(manual)?.[1] ?? '');
+  const playbook = codeBlocks(manual, 'yaml').find((block) => block.includes('hosts: store'));
+  await writeFile(join(dir, 'store.yaml'), playbook ?? '');
   const hosts = network.servers.map(({ address }, at) => `m${at + 1} ansible_host=${address} ansible_user=admin`);
   await writeFile(join(dir, 'hosts'), `[store]\n${hosts.join('\n')}\n`);
   const wrapper = `#!/bin/sh\nexec ${process.execPath} ${main} --dir ${dir} "$@"\n`;
@@ -45,8 +47,8 @@ async function bootSite(t: ExecutionContext, manual: string) {
     async play(options = '') {
       // Ansible's default SSH arguments would leave master connections behind.
       const settings = `PATH=${dir}:$PATH LC_ALL=C.UTF-8 ANSIBLE_HOME=${dir}/ansible ANSIBLE_SSH_ARGS=-oControlMaster=no`;
-      const playbook = `ansible-playbook -i hosts store.yaml ${options}`;
-      const line = `cd ${dir} && ${settings} ${playbook} </dev/null >log 2>&1; echo "exit $?" >>log; cat log`;
+      const play = `ansible-playbook -i hosts store.yaml ${options}`;
+      const line = `cd ${dir} && ${settings} ${play} </dev/null >log 2>&1; echo "exit $?" >>log; cat log`;
       return parsePlay((await execute(...network.admin('sh', '-c', line))).stdout);
     },
     async setMaxTxnOps(value: number) {
