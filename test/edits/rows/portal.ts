@@ -155,9 +155,20 @@ const removal: Round = {
   rows: [
     {
       edits: [set('portal', undefined)],
+      only: 'local',
       outcome: 'in effect',
       warns: /kits.* locked out/,
       check: async (cluster) => assert.equal(await listeners(cluster, 'm2', cluster.port('second')), ''),
+    },
+    {
+      edits: [set('portal', undefined)],
+      only: 'servers',
+      outcome: 'in effect',
+      warns: /kits.* locked out/,
+      async check(cluster) {
+        assert.equal(await listeners(cluster, 'm2', cluster.port('second')), '');
+        await cluster.onHost('m2', 'test ! -e /etc/quorate/portal/server.key');
+      },
     },
   ],
 };
