@@ -55,14 +55,15 @@ for (const engine of bothEngines)
         setting: record.cluster.settings['quota-backend-bytes'] === quotaOf(round),
         role: record.access.roles[0].permissions[0].prefix === `/r${round}/`,
         removal: record.access.users.every(({ name }: { name: string }) => name !== `u${round - 1}`),
+        addition: record.access.users.some(({ name }: { name: string }) => name === `u${round}`),
       };
+      const mayWrite = (user: string, prefix: number): Promise<boolean> =>
+        isAllowed(asUser(cluster, user, first?.clientPort), 'put', `/r${prefix}/a`, 'v');
       if (claims.setting)
         for (const { clientPort } of members) t.is(await quotaAt(cluster, clientPort), quotaOf(round));
       if (claims.removal) t.notRegex(await asRoot('user', 'list'), new RegExp(`^u${round - 1}$`, 'm'));
-      if (claims.role) {
-        t.true(await isAllowed(asUser(cluster, `u${round}`, first?.clientPort), 'put', `/r${round}/a`, 'v'));
-        t.false(await isAllowed(asUser(cluster, 'app', first?.clientPort), 'put', `/r${round - 1}/a`, 'v'));
-      }
+      if (claims.role) t.deepEqual([await mayWrite('app', round), await mayWrite('app', round - 1)], [true, false]);
+      if (claims.addition) t.true(await mayWrite(`u${round}`, round));
       const listed = await rootClient(t, cluster).memberList();
       t.true(record.members.length <= listed.length);
       return Object.entries(claims).flatMap(([part, isClaimed]) => (isClaimed ? part : []));
@@ -91,7 +92,7 @@ for (const engine of bothEngines)
 
       const repeated = await cluster.run(['apply', '--yes']);
       t.is(repeated.code, 0, repeated.stderr);
-      t.deepEqual(await checkRecord(round), ['setting', 'role', 'removal']);
+      t.deepEqual(await checkRecord(round), ['setting', 'role', 'removal', 'addition']);
       t.like(await cluster.run(['plan']), { code: 0 });
       t.is(readFileSync(cluster.at('quorate.yaml'), 'utf8'), plan);
     }
