@@ -8,6 +8,7 @@ import {
   doctorErrorFinding,
   doctorInfoFinding,
   doctorWarningFinding,
+  withHint,
 } from '../../doctor/finding.ts';
 import { runtimeFor } from '../../members/runtime/runtimes.ts';
 import { isEarly } from '../../members/runtime/stage.ts';
@@ -148,13 +149,12 @@ function uncomparedMembers({ cluster }: Health): DoctorFinding[] {
 
 export function memberProblems(health: Health): DoctorFinding[] {
   const unfinished = ifReadable(health.cluster)?.unfinishedRecovery;
+  const found = [...runningProblems(health), ...membershipProblems(health), ...uncomparedMembers(health)];
+  if (unfinished === undefined) return found;
   return [
-    ...(unfinished === undefined
-      ? []
-      : [doctorAdvisoryFinding('recovery-unfinished', 'the cluster', unfinished, recover)]),
-    ...runningProblems(health),
-    ...membershipProblems(health),
-    ...uncomparedMembers(health),
+    doctorAdvisoryFinding('recovery-unfinished', 'the cluster', unfinished, recover),
+    // Other commands start no member until then.
+    ...found.map((each) => (['unreachable', 'member-broken'].includes(each.code) ? withHint(each, recover) : each)),
   ];
 }
 

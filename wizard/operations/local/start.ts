@@ -3,6 +3,7 @@ import { updatePathsAfterDirMove } from '../../artifacts/own-paths.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { readMemberPid, requireLocalPids } from '../../dir/pid-files.ts';
+import { readRestoreRecord, recordRevisionSettled } from '../../dir/restore-record.ts';
 import type { Session } from '../../dir/session.ts';
 import { isReplacingData } from '../../dir/staged-data.ts';
 import { alarmKinds } from '../../members/client/maintenance.ts';
@@ -59,10 +60,7 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
   await checkTlsFilesBeforeStart(plan, dir, now());
   // Without the lock, two runs could both find the members stopped and start them twice.
   return withLock(dir, {}, async () => {
-    if (await isReplacingData(dir))
-      throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
-        hint: [{ command: ['recover'] }],
-      });
+    await refuseUnfinishedRepair(options);
     await finishInterruptedStops(
       dir,
       plan.members.map(({ name }) => name),
@@ -80,6 +78,7 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
       { ...options, plan: existing },
       await planWithCurrentAddresses(existing, dirState),
     );
+    if (options.newCluster === true) await recordRevisionSettled(dirState);
     if (options.leaving !== undefined) return result;
     // The cluster accepts no new member while one is down.
     if (result.faults.length > 0) return { ...result, faults: [...result.faults, ...added.map(notJoined)] };
@@ -90,6 +89,16 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
     return { ...result, started: [...result.started, ...joined], alarms: alarmKinds(live.serving) };
   });
+}
+
+/** The survivor of a recovery is a majority by itself, and may lack the last revocations until its data is replaced. */
+async function refuseUnfinishedRepair({ dir, dirState, newCluster }: UpOptions): Promise<void> {
+  const refuse = (why: string): WizardError =>
+    new WizardError('member-failed', why, { hint: [{ command: ['recover'] }] });
+  if (await isReplacingData(dir)) throw refuse('a restore was interrupted, so members may have different data');
+  // A new cluster starts only if no member has data, so there is no survivor.
+  if (newCluster !== true && (await readRestoreRecord(dirState))?.revisionPending === true)
+    throw refuse('a recovery was interrupted, so a member may still have access that has ended');
 }
 
 async function refuseLostAddress(plan: Plan, dirState: DirState): Promise<void> {

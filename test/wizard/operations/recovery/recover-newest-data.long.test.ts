@@ -3,6 +3,7 @@
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { onDisk } from '../../../../wizard/dir/dir-state.ts';
+import { readMemberPid } from '../../../../wizard/dir/pid-files.ts';
 import { stopMember, stopMembers } from '../../../../wizard/members/runtime/local/member-process.ts';
 import { rebuildStateSection } from '../../../../wizard/operations/migrations/rebuild-record.ts';
 import { memberSchema } from '../../../../wizard/plan/schema.ts';
@@ -48,10 +49,14 @@ test(`an abandoned recovery is not resumed on a cluster that has accepted writes
   await runOk('down');
   loseData(cluster, 'm2', 'm3');
   await killRecovery(cluster, 'created a new cluster');
-  t.regex(
-    (await run('status')).stderr,
-    /m2: .* not in the cluster\n.*m3: .* not in the cluster\n(warning: .*\n)*hint: quorate recover/,
-  );
+  const { stderr } = await run('status');
+  t.regex(stderr, /an interrupted recovery/);
+  t.deepEqual(new Set(stderr.match(/(?<=^hint: quorate )\S+/gm)), new Set(['recover']), stderr);
+  // The survivor may have missed a revocation, so nothing else starts it.
+  for (const line of ['up -d', 'apply --live --yes', 'restart --yes', 'member remove m3 --yes']) {
+    t.is((await run(line)).code, 1, line);
+    t.is(await readMemberPid(cluster.dir, 'm1'), undefined, line);
+  }
   await runOk(`snapshot restore ${cluster.at('start.db')} --yes`);
 
   for (const others of ['running', 'stopped']) {
@@ -64,6 +69,18 @@ test(`an abandoned recovery is not resumed on a cluster that has accepted writes
     t.is(await storedValue(cluster, '/app/a'), others);
     t.is(await rebuildStateSection.read(onDisk(cluster.dir)), undefined);
   }
+});
+
+test(`a new cluster takes the place of an abandoned recovery whose data is gone: ${engine}`, async (t) => {
+  const { cluster, runOk } = await prepared(t, { engine, count: 2, keyType: 'ecdsa-p256' });
+  await runOk('up -d');
+  await runOk('down');
+  loseData(cluster, 'm2');
+  await killRecovery(cluster, 'created a new cluster');
+  rmSync(cluster.at('data'), { recursive: true });
+  await runOk('up -d --new-cluster');
+  await runOk('down');
+  t.notRegex(await runOk('up -d'), /interrupted/);
 });
 
 requires('etcdctl').test('members that a recovery of 0.2.0 took out of the plan return after a restore', async (t) => {
