@@ -27,9 +27,9 @@ async function move(cluster: TestCluster, names: readonly string[]): Promise<Map
 
 const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
   const cluster = await appliedCluster(t, { engine, count: 3, keyType: 'ecdsa-p256' });
-  const follow = async (names: readonly string[], title: string): Promise<void> => {
+  const follow = async (names: readonly string[], title: string, ...options: string[]): Promise<void> => {
     const expected = await move(cluster, names);
-    t.is((await cluster.run(['apply'])).code, 0, title);
+    t.is((await cluster.run(['apply', ...options])).code, 0, title);
     const up = await cluster.run(['up', '-d']);
     t.is(up.code, 0, `${title}: ${up.stderr}`);
     t.notRegex(up.stderr, /is unavailable/, title);
@@ -38,7 +38,7 @@ const moves = (engine: 'included' | 'etcd') => async (t: ExecutionContext) => {
     t.is((await cluster.run(['status'])).code, 0, title);
   };
   t.is((await cluster.run(['up', '-d'])).code, 0);
-  await follow(['m2'], 'one that runs');
+  await follow(['m2'], 'one that runs', '--yes');
   t.is((await cluster.run(['down'])).code, 0);
   await follow(['m3'], 'one that is stopped');
   t.is((await cluster.run(['down'])).code, 0);
