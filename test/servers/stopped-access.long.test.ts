@@ -1,4 +1,6 @@
 import { join } from 'node:path';
+import { onDisk } from '../../wizard/dir/dir-state.ts';
+import { recordRollback } from '../../wizard/dir/restore-record.ts';
 import { serviceName } from '../../wizard/plan/plan.ts';
 import { bothEngines } from '../support/engines.ts';
 import { etcdctlFor, kitIn } from '../support/etcdctl.ts';
@@ -40,5 +42,15 @@ for (const engine of bothEngines)
     t.notRegex(await root('user', 'list'), /gone/);
     t.is(await root('get', '/app/a'), '/app/a\nlast\n');
     await runOk(...undoLine(stderr).split(' '));
+    t.is(await root('get', '/app/a'), '/app/a\nlater\n');
+
+    // What a recovery leaves if it is killed once its survivor has stopped again.
+    await Promise.all(network.servers.map((host) => host.run(`systemctl stop ${unit}`)));
+    await recordRollback(onDisk(dir));
+    for (const words of [['deploy'], ['apply', '--live'], ['restart']]) {
+      t.is((await quorate(...words, '--yes')).code, 1, words[0]);
+      t.is(await h1.run(`systemctl is-active ${unit} || true`), 'inactive\n', words[0]);
+    }
+    await runOk('recover', '--yes', ...programOf(engine));
     t.is(await root('get', '/app/a'), '/app/a\nlater\n');
   });

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { WizardError } from '../util/errors/errors.ts';
 import type { DirState } from './dir-state.ts';
 import { StateSection } from './state.ts';
 
@@ -30,6 +31,21 @@ export const writeRestoreRecord = (dirState: DirState, record: RestoreRecord | u
 /** Call it before a recovery continues from a member that may lack the last changes. */
 export const recordRollback = (dirState: DirState): Promise<void> =>
   section.update(dirState, (record) => ({ revision: record?.revision ?? 0, revisionPending: true }));
+
+/**
+ * Call it before a member starts on its own data. The survivor of a recovery is a majority by itself, and may lack the
+ * last revocations until its data is replaced.
+ */
+export async function refuseUnsettledSurvivor(dirState: DirState): Promise<void> {
+  if ((await readRestoreRecord(dirState))?.revisionPending === true)
+    throw new WizardError(
+      'member-failed',
+      'a recovery was interrupted, so a member may still have access that has ended',
+      {
+        hint: [{ command: ['recover'] }],
+      },
+    );
+}
 
 export const recordRevisionSettled = (dirState: DirState): Promise<void> =>
   section.update(dirState, (record) =>

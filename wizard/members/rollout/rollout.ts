@@ -2,6 +2,7 @@
 
 import { hasAdminFiles } from '../../dir/admin-files.ts';
 import { withLock } from '../../dir/lock.ts';
+import { refuseUnsettledSurvivor } from '../../dir/restore-record.ts';
 import { WizardError } from '../../util/errors/errors.ts';
 import { beginWork } from '../../util/errors/work.ts';
 import type { VersionComparison } from '../engine/version-comparison.ts';
@@ -55,6 +56,12 @@ export function rollOut(
 
 export const startsMember = ({ kind }: { readonly kind: string }): boolean =>
   ['start', 'restart', 'take-over'].includes(kind);
+
+const startsOnOwnData = ({ restore }: RolloutRequest, { phases, facts }: PlannedRollout): boolean =>
+  restore !== true &&
+  phases
+    .flat()
+    .some(({ kind, member }) => kind === 'start' && facts.some((each) => each.member.name === member && each.hasData));
 
 const uploadsOf = ({ phases }: Rollout): Rollout['phases'] => phases.filter(([step]) => step?.kind === 'upload');
 
@@ -140,6 +147,7 @@ async function planAndExecute(
     observed: members,
     versions,
   };
+  if (startsOnOwnData(request, planned)) await refuseUnsettledSurvivor(workspace.dirState);
 
   const { refusal, minorChange } = await preflight(
     driver,

@@ -3,7 +3,7 @@ import { updatePathsAfterDirMove } from '../../artifacts/own-paths.ts';
 import type { DirState } from '../../dir/dir-state.ts';
 import { withLock } from '../../dir/lock.ts';
 import { readMemberPid, requireLocalPids } from '../../dir/pid-files.ts';
-import { readRestoreRecord, recordRevisionSettled } from '../../dir/restore-record.ts';
+import { recordRevisionSettled, refuseUnsettledSurvivor } from '../../dir/restore-record.ts';
 import type { Session } from '../../dir/session.ts';
 import { isReplacingData } from '../../dir/staged-data.ts';
 import { alarmKinds } from '../../members/client/maintenance.ts';
@@ -60,7 +60,12 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
   await checkTlsFilesBeforeStart(plan, dir, now());
   // Without the lock, two runs could both find the members stopped and start them twice.
   return withLock(dir, {}, async () => {
-    await refuseUnfinishedRepair(options);
+    if (await isReplacingData(dir))
+      throw new WizardError('member-failed', 'a restore was interrupted, so members may have different data', {
+        hint: [{ command: ['recover'] }],
+      });
+    // A new cluster starts only if no member has data.
+    if (options.newCluster !== true) await refuseUnsettledSurvivor(dirState);
     await finishInterruptedStops(
       dir,
       plan.members.map(({ name }) => name),
@@ -89,16 +94,6 @@ export async function startCluster(given: UpOptions & Session): Promise<StartupR
     const joined = drivers.flatMap((driver) => (driver instanceof LocalDriver ? [...driver.started.values()] : []));
     return { ...result, started: [...result.started, ...joined], alarms: alarmKinds(live.serving) };
   });
-}
-
-/** The survivor of a recovery is a majority by itself, and may lack the last revocations until its data is replaced. */
-async function refuseUnfinishedRepair({ dir, dirState, newCluster }: UpOptions): Promise<void> {
-  const refuse = (why: string): WizardError =>
-    new WizardError('member-failed', why, { hint: [{ command: ['recover'] }] });
-  if (await isReplacingData(dir)) throw refuse('a restore was interrupted, so members may have different data');
-  // A new cluster starts only if no member has data, so there is no survivor.
-  if (newCluster !== true && (await readRestoreRecord(dirState))?.revisionPending === true)
-    throw refuse('a recovery was interrupted, so a member may still have access that has ended');
 }
 
 async function refuseLostAddress(plan: Plan, dirState: DirState): Promise<void> {
