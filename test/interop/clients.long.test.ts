@@ -1,4 +1,3 @@
-
 import test from 'ava';
 import type { Etcd3, IOptions } from 'etcd3';
 import { kitFiles } from '../../wizard/dir/layout.ts';

@@ -61,7 +61,9 @@ const startsOnOwnData = ({ restore }: RolloutRequest, { phases, facts }: Planned
   restore !== true &&
   phases
     .flat()
-    .some(({ kind, member }) => kind === 'start' && facts.some((each) => each.member.name === member && each.hasData));
+    .some(
+      ({ kind, member }) => kind === 'start' && facts.some((each) => each.member.name === member && each.host?.hasData),
+    );
 
 const uploadsOf = ({ phases }: Rollout): Rollout['phases'] => phases.filter(([step]) => step?.kind === 'upload');
 
