@@ -222,6 +222,8 @@ for (const [rowAt, [title, row]] of Object.entries(rows).entries())
 serial("without etcdctl, the put that up suggests does not go to another kit's cluster", async (t) => {
   const { cluster, machines } = await worldOf(t);
   const session = { ...machines['another kit loaded'], ...machines['no etcdctl'], home: openFolder(t) };
+  // The portal runs as root, and has written to DIR since.
+  giveToUser(cluster.dir);
   const inProject = (line: string) => paste(`cd ${quoteShell(cluster.at('..'))} && ${line}`, session);
   t.regex(await inProject(found(/^(quorate kv put .*)/m, await inProject('quorate up --detach'))), /^OK$/m);
 });
