@@ -152,7 +152,7 @@ withTools.serial("kubeadm's certificates are renewed in its folder, with their k
   const serials = () => read().map(({ serialNumber }) => serialNumber);
   const [identities, first] = [read().map(identity), serials()];
 
-  t.is((await run('cert renew node1')).code, 64);
+  t.like(await run('cert renew node1'), { code: 2 }, 'the certificates on the host remain to be renewed');
   t.deepEqual(serials(), first);
   await runOk('cert renew node1 --days 100 --yes');
   t.deepEqual(read().map(identity), identities);
