@@ -33,7 +33,7 @@ export const recordRollback = (dirState: DirState): Promise<void> =>
   section.update(dirState, (record) => ({ revision: record?.revision ?? 0, revisionPending: true }));
 
 /**
- * Call it before a member starts on its own data. The survivor of a recovery is a majority by itself, and may lack the
+ * Call it before a member starts on its own data. The survivor of a recovery alone is a majority, and may lack the
  * last revocations until its data is replaced.
  */
 export async function refuseUnsettledSurvivor(dirState: DirState): Promise<void> {

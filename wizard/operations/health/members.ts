@@ -153,7 +153,7 @@ export function memberProblems(health: Health): DoctorFinding[] {
   if (unfinished === undefined) return found;
   return [
     doctorAdvisoryFinding('recovery-unfinished', 'the cluster', unfinished, recover),
-    // Other commands start no member until then.
+    // `recover` also starts members, and other commands may refuse to until it has finished.
     ...found.map((each) => (['unreachable', 'member-broken'].includes(each.code) ? withHint(each, recover) : each)),
   ];
 }
